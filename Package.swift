@@ -105,7 +105,8 @@ let package = Package(
                 "Coordination", "CChecksums", bytes, hashTrees, deque,
             ]),
         module(
-            "GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),
+            "GroupCoordinator",
+            ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", "GroupAssignment", bytes, deque, algorithms]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque, algorithms]),
         module(

@@ -18,6 +18,7 @@ extension ConsumerGroups {
         for (name, group) in state.image.groups {
             switch group.membership {
             case .classic(let logged): add(classic.reporter.listEntry(of: name, logged))
+            case .consumer(let logged): add(consumer.reporter.listEntry(of: name, logged))
             }
         }
         for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
@@ -25,12 +26,13 @@ extension ConsumerGroups {
         decision.answer(reply, groups)
     }
 
-    /// One group of DescribeGroups. An unknown group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
+    /// One group of DescribeGroups. An unknown group or a consumer group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
     package func describe(
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
         case .classic, nil: decision.answer(reply, classic.reporter.describe(group, version: version))
+        case .consumer: decision.answer(reply, .dead(group, version: version, "is not a classic group"))
         }
     }
 
@@ -42,6 +44,21 @@ extension ConsumerGroups {
         case .classic, nil:
             let description = classic.reporter.describeExplained(group, version: version, at: decision)
             decision.answer(reply, description)
+        case .consumer(let logged):
+            let description = consumer.reporter.describeExplained(group, logged, at: decision)
+            decision.answer(reply, description)
+        }
+    }
+
+    /// One group of ConsumerGroupDescribe. After GROUP_ID_NOT_FOUND, admin clients try DescribeGroups.
+    package func describeConsumerGroup(
+        _ group: String, reply: @escaping Reply<ConsumerGroupDescribeResponse.DescribedGroup>, _ decision: inout GroupDecision
+    ) {
+        switch state.membership(of: group) {
+        case .consumer(let logged): decision.answer(reply, consumer.reporter.describe(group, logged))
+        case .classic, nil:
+            let message = "Group \(group.prefix(bytesMax: 1024)) is not a consumer group."
+            decision.answer(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
         }
     }
 
@@ -55,6 +72,7 @@ extension ConsumerGroups {
             guard live.members.isEmpty else { return decision.answer(reply, .nonEmptyGroup) }
             classic.table.forgetPendingMembers(of: live)
             isKnown = true
+        case .consumer: guard consumer.table.live[group] == nil else { return decision.answer(reply, .nonEmptyGroup) }
         }
         if isLogged { state.log(.deleted, of: group, in: &decision) }
         decision.answer(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
@@ -64,12 +82,13 @@ extension ConsumerGroups {
     package func inspect(_ group: String, at now: Instant) -> GroupInspection? {
         switch state.membership(of: group) {
         case .classic, nil: classic.reporter.inspect(group, at: now)
+        case .consumer(let logged): consumer.reporter.inspect(group, logged, at: now)
         }
     }
 
     /// The shard's figures for metrics.
     /// - Parameter committed: the shard's committed image. Metrics do not show uncommitted offsets.
     package func report(_ committed: GroupsImage) -> GroupsReport {
-        GroupsReport(image: committed, living: classic.reporter.livingGroups, tallies: state.tallies)
+        GroupsReport(image: committed, living: classic.reporter.livingGroups + consumer.reporter.livingGroups, tallies: state.tallies)
     }
 }

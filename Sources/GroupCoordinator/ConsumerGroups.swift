@@ -4,19 +4,22 @@ import KafkaProtocol
 
 package typealias GroupDecision = Decision<GroupRecord, GroupEffect>
 
-/// What the group coordinator asks its host to do. In a node, `DeletedTopicFinder` does it.
+/// What the group coordinator asks its host to do. In a node, `GroupEffectPerformer` does it.
 package enum GroupEffect: Equatable, Sendable {
     /// Asks the controller which of these topics were deleted. Report the response to ``OffsetCleaner/topicsDeleted(_:_:)``.
     case findDeletedTopics(Set<String>, at: WallTime)
+    /// Runs the job on a worker thread. Report its result to ``TargetPlanner/finished(_:at:)``.
+    case assign(AssignmentJob)
 }
 
 /// The coordinator of one shard's consumer groups, while this node leads the shard. Confined to the core that owns the shard.
 ///
-/// Requests about offsets go to ``offsets``, and those of the classic group protocol to ``classic``. This type passes leadership and time
-/// on to both, and serves the admin requests that apply to groups of any protocol.
+/// Requests about offsets go to ``offsets``, and ConsumerGroupHeartbeat to ``consumer``. This type passes leadership and time on to the
+/// parts, routes the classic requests to the protocol that has the group, and serves the admin requests.
 package final class ConsumerGroups: CoordinatorLogic {
     package let offsets: OffsetManager
     package let classic: ClassicProtocol
+    package let consumer: ServerAssignedGroups
     let state: GroupShardState
 
     package var image: GroupsImage { state.image }
@@ -30,34 +33,45 @@ package final class ConsumerGroups: CoordinatorLogic {
     /// - Parameters:
     ///   - exportsOffsets: whether committed offsets are copied to tiered storage.
     ///   - meter: shared by all shards of the core.
+    ///   - catalog: returns the newest metadata. Only groups of the consumer protocol need it.
     package init(
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false, mutant: Mutant? = nil,
-        meter: RebalanceMeter = RebalanceMeter(), memory: ShardMemory<GroupFootprint> = ShardMemory()
+        meter: RebalanceMeter = RebalanceMeter(), memory: ShardMemory<GroupFootprint> = ShardMemory(),
+        catalog: @escaping () -> any GroupCatalog = { violated("a shard with groups of the consumer protocol must have a catalog") }
     ) {
         let state = GroupShardState(
-            settings: settings, limits: limits, random: random, mutant: mutant, meter: meter, memory: GroupMemory(shard: memory))
+            settings: settings, limits: limits, random: random, mutant: mutant, meter: meter, memory: GroupMemory(shard: memory),
+            catalog: catalog)
         let classic = ClassicProtocol(state: state)
+        let consumers = ConsumerGroupTable(state: state)
+        let memberships = Memberships(state: state, classic: classic.table, consumer: consumers)
         self.state = state
         self.classic = classic
-        offsets = OffsetManager(state: state, memberships: Memberships(state: state, classic: classic.table), exports: exportsOffsets)
+        consumer = ServerAssignedGroups(table: consumers, classic: classic, memberships: memberships)
+        offsets = OffsetManager(state: state, memberships: memberships, exports: exportsOffsets)
     }
 
     package func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterContext) {
         state.load(image)
         classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
+        consumer.lead(at: now, afterSilence: cluster.hasSilentPeer)
         offsets.lead(at: now)
     }
 
     package func resign(_ error: CoordinatorError) {
         classic.table.failParked(error)
+        consumer.table.failHeld(error)
         offsets.resign(error)
         state.unload()
     }
 
-    package var nextDeadline: Instant? { Instant.earliest(classic.table.deadlines.next, offsets.nextDeadline) }
+    package var nextDeadline: Instant? {
+        Instant.earliest(Instant.earliest(classic.table.deadlines.next, consumer.table.timers.next), offsets.nextDeadline)
+    }
 
     package func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         classic.liveness.timePassed(&decision)
+        consumer.timePassed(&decision)
         offsets.timePassed(topics: topics, &decision)
     }
 }

@@ -10,6 +10,12 @@ package struct GroupClient: Sendable {
     package var isProven: Bool
     /// The user that is charged for the memory of the client's groups; nil if unknown.
     package var user: String?
+    /// The authenticated principal, whose ACLs decide which topics its regular expressions match.
+    package var principal = ""
+    /// When the connection was opened.
+    package var connectedAt = Instant.origin
+    /// How the client software reacts to a held ConsumerGroupHeartbeat.
+    package var holding = HeartbeatHolding.untested
 
     package init(connection: ConnectionID, clientID: String, host: String, isProven: Bool = false) {
         self.connection = connection

@@ -15,8 +15,13 @@ final class GroupShardState {
     let memory: GroupMemory
     let mutant: Mutant?
     private let meter: RebalanceMeter
+    private let newestCatalog: () -> any GroupCatalog
 
-    init(settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory) {
+    init(
+        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory,
+        catalog: @escaping () -> any GroupCatalog
+    ) {
+        newestCatalog = catalog
         self.settings = settings
         self.limits = limits
         self.random = random
@@ -24,6 +29,9 @@ final class GroupShardState {
         self.meter = meter
         self.memory = memory
     }
+
+    /// The cluster's metadata as this node knows it. Replay never reads it.
+    var catalog: any GroupCatalog { newestCatalog() }
 
     /// Nil if the image does not have the group.
     func membership(of group: String) -> GroupMembership? { image.groups[group]?.membership }
@@ -67,6 +75,7 @@ final class GroupShardState {
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
         case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break
+        case .consumer: break
         }
     }
 }

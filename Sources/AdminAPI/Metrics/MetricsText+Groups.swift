@@ -102,6 +102,10 @@ extension RebalanceCause.Kind {
         case .staticReplaced: "static_replaced"
         case .pendingExpired: "pending_expired"
         case .coordinatorMoved: "coordinator_moved"
+        case .notRevoked: "not_revoked"
+        case .topicsChanged: "topics_changed"
+        case .assignorChanged: "assignor_changed"
+        case .protocolChanged: "protocol_changed"
         }
     }
 }

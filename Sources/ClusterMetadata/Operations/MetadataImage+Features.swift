@@ -8,6 +8,13 @@ extension FeatureLevel {
     /// KIP-890: partitions and groups join transactions implicitly, and each transaction has its own epoch. Older clients still use the
     /// earlier protocol.
     package static let transactionVersion: Int16 = 2
+    /// The feature that says whether the cluster has the consumer group protocol (KIP-848).
+    package static let groupName = "group.version"
+    package static let groupVersion: Int16 = 1
+    fileprivate static let allNames = "\(name), \(groupName) and \(transactionName)"
+
+    /// The value of ``groupName`` in a cluster at this level.
+    package var groupFeature: Int16 { self >= .consumerProtocol ? Self.groupVersion : 0 }
 }
 
 extension MetadataImage {
@@ -30,13 +37,13 @@ extension MetadataImage {
         func refuse(_ message: String) -> MetadataDecision<OperationError?> {
             MetadataDecision([], OperationError(.invalidFeatureLevel, message))
         }
-        guard name != FeatureLevel.transactionName else {
-            let current = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
+        let transactions = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
+        if let current = [FeatureLevel.transactionName: transactions, FeatureLevel.groupName: featureLevel.groupFeature][name] {
             return level.rawValue == current
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {
-            return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.name) and \(FeatureLevel.transactionName)")
+            return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.allNames)")
         }
         guard level != featureLevel else { return MetadataDecision([], nil) }
         guard level > featureLevel else {

@@ -87,7 +87,7 @@ final class GroupDisconnects {
 
     private func releaseHeartbeat(of member: GroupSession.Member) {
         coordinatorClient.notifyGroup(member.group) { groups, decision in
-            groups.classic.releaseHeartbeat(of: member.id, in: member.group, &decision)
+            groups.releaseHeartbeat(of: member.id, in: member.group, &decision)
         }
     }
 
@@ -117,7 +117,7 @@ final class GroupDisconnects {
     private func report(_ disconnect: Disconnect, isGone: Bool) {
         for member in disconnect.members {
             coordinatorClient.notifyGroup(member.group) { groups, decision in
-                groups.classic.liveness.disconnected(
+                groups.disconnected(
                     disconnect.connection, member: member.id, of: member.group, closedAt: disconnect.closedAt, isGone: isGone, &decision)
             }
         }

@@ -1,5 +1,6 @@
 package import ClusterMetadata
 import Environment
+package import GroupCoordinator
 import Raft
 package import Replication
 
@@ -8,10 +9,14 @@ package final class ClusterState {
     private let shared: GatewayShared
     private var image: MetadataImage
     private var policies = TopicPolicies()
+    private var catalog: MetadataCatalog?
+    /// Whether `group.coordinator.rebalance.protocols` includes the consumer protocol (KIP-848).
+    let enablesConsumerProtocol: Bool
 
     init(shared: GatewayShared) {
         self.shared = shared
         image = shared.metadata.current
+        enablesConsumerProtocol = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: shared.staticConfigs).contains("consumer")
     }
 
     /// The newest published metadata.
@@ -25,6 +30,24 @@ package final class ClusterState {
 
     /// The broker settings that are in force on this node.
     package var settings: BrokerSettings { shared.settings(in: metadata) }
+
+    /// The newest published metadata, as consumer groups read it.
+    package var groupCatalog: any GroupCatalog {
+        if let catalog, catalog.version == shared.metadata.version { return catalog }
+        let image = metadata
+        let newest = MetadataCatalog(image, shared.settings(in: image), authorization: shared.authorization(in: image))
+        catalog = newest
+        return newest
+    }
+
+    /// Whether the cluster has the feature level of the consumer protocol, or is about to reach it. A client asks for the API versions once
+    /// for each connection, and fails for good without ConsumerGroupHeartbeat. A node without endpoints has not registered its features
+    /// yet, because the cluster is still bootstrapping.
+    var expectsConsumerProtocol: Bool {
+        let image = metadata
+        return image.featureLevel >= .consumerProtocol
+            || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(.consumerProtocol) }
+    }
 
     func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: shared.node, staticConfigs: shared.staticConfigs)

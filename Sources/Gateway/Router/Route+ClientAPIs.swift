@@ -40,6 +40,14 @@ extension Route {
         Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
 
         // Consumer groups
+        Route {
+            ConsumerGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+        },
+        Route {
+            ConsumerGroupHeartbeatHandler(
+                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient,
+                disconnects: $0.disconnects)
+        },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
         Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
         Route { FindCoordinatorHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, leaderWaits: $0.leaderWaits) },

@@ -15,7 +15,7 @@ final class ClassicGroupTable {
     func logged(_ name: String) -> ClassicMembership? {
         switch state.membership(of: name) {
         case .classic(let membership): membership
-        case nil: nil
+        case .consumer, nil: nil
         }
     }
 
@@ -47,7 +47,7 @@ final class ClassicGroupTable {
     /// The error for a member's request to a group that is not in this table.
     func refusal(forAbsent name: String) -> ErrorCode {
         switch state.membership(of: name) {
-        case .classic, nil: .unknownMemberId
+        case .classic, .consumer, nil: .unknownMemberId
         }
     }
 
@@ -76,11 +76,21 @@ final class ClassicGroupTable {
             switch group.membership {
             case .classic(let logged):
                 if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
+            case .consumer: break
             }
         }
     }
 
-    private func adopt(_ group: ClassicMembership, _ name: String, sessionMin: Duration, at now: Instant) {
+    /// Takes over a group that was a consumer group until its last records.
+    /// - Parameter cause: that of its rebalance, if it has one.
+    func adopt(_ name: String, cause: RebalanceCause, at now: Instant) {
+        if let logged = logged(name) { adopt(logged, name, sessionMin: .zero, cause: cause, at: now) }
+    }
+
+    private func adopt(
+        _ group: ClassicMembership, _ name: String, sessionMin: Duration, cause: RebalanceCause = RebalanceCause(.coordinatorMoved),
+        at now: Instant
+    ) {
         let adopted = LiveGroup(name)
         adopted.generation = group.generation
         adopted.protocolType = group.protocolType
@@ -100,7 +110,7 @@ final class ClassicGroupTable {
         case .preparing:
             // The wall-clock time is only available in a decision. The start time is computed when the generation is formed.
             var draft = RebalanceDraft(begunAt: nil, begun: now)
-            draft.note(RebalanceCause(.coordinatorMoved))
+            draft.note(cause)
             adopted.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: nil, draft: draft))
         case .completing:
             for member in adopted.inOrder { adopted.setAwaitsSync(true, of: member) }

@@ -12,6 +12,10 @@ extension GroupsImage {
             }
         case .membersRemoved(let ids, let time): groups[record.group]?.membership.updateClassic { $0.remove(ids, at: time) }
         case .memberReplaced(let old, let member): groups[record.group]?.membership.updateClassic { $0.replace(old, with: member) }
+        case .consumer(let change):
+            featureLevel = max(featureLevel, FeatureLevel.consumerProtocol)
+            if case .begun = change, groups[record.group] == nil { groups[record.group] = GroupImage() }
+            groups[record.group]?.membership.replay(change)
         case .offsets(let changes, let time):
             groups[record.group, default: GroupImage(createdAt: time)].offsets.set(changes)
             transactional.remove(changes.map(\.partition), of: record.group)

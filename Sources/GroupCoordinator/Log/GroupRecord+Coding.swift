@@ -14,10 +14,11 @@ extension GroupRecord {
         case transactionalOffsets = 8
         case transactionEnded = 9
         case latestPendingOffsets = 10
+        case consumer = 11
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order.
+    /// Version 3 added their write order, and groups of the consumer protocol.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     package func encode(into writer: inout EntryWriter) {
@@ -44,6 +45,9 @@ extension GroupRecord {
             packed.begin(.memberReplaced, group)
             packed.text(old)
             packed.member(member)
+        case .consumer(let change):
+            packed.begin(.consumer, group)
+            packed.consumerChange(change)
         case .offsets(let changes, let time):
             packed.begin(.offsets, group)
             packed.offsets(changes, at: time)
@@ -100,6 +104,7 @@ extension GroupRecord {
         case .memberReplaced:
             let old = try packed.text()
             change = .memberReplaced(old: old, with: try packed.member())
+        case .consumer: change = .consumer(try packed.consumerChange())
         case .offsets:
             let (changes, time) = try packed.offsets()
             change = .offsets(changes, at: time)

@@ -21,6 +21,8 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case membersRemoved([String], at: WallTime)
         /// A static member rejoined under a new id without a rebalance. It keeps its assignment, and remains the group leader if it was.
         case memberReplaced(old: String, with: MemberImage)
+        /// A change to the members of a consumer group (KIP-848). The four cases above are those of a classic group.
+        case consumer(ConsumerChange)
         /// Commits offsets. Creates the group if it is new, as empty since `at`.
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.

@@ -39,10 +39,18 @@ extension GroupsImage {
     }
 }
 
+/// A classic group begins with its generation and its phase. A consumer group has 0 and this byte there.
+private let consumerGroupMark: UInt8 = 0x80
+
 extension PackedWriter {
     fileprivate mutating func group(_ group: GroupImage) {
         switch group.membership {
         case .classic(let membership): classicGroup(membership, group.offsets)
+        case .consumer(let membership):
+            signed(0)
+            byte(consumerGroupMark)
+            consumerGroup(membership)
+            offsets(group.offsets)
         }
     }
 
@@ -153,6 +161,9 @@ extension PackedReader {
         var group = ClassicMembership()
         group.generation = try int32()
         let number = try byte()
+        if number == consumerGroupMark, group.generation == 0, version >= 3 {
+            return GroupImage(membership: .consumer(try consumerGroup()), offsets: try offsetTable())
+        }
         guard let phase = GroupPhase(rawValue: number) else {
             throw EntryCodingError(description: "group state \(number), which this version of Martlet does not know")
         }
@@ -200,6 +211,6 @@ extension PackedReader {
 }
 
 /// Images are written sorted, so any other order means corruption. The check also catches duplicate names, which would be lost silently.
-private func inOrder<Name: Comparable>(_ previous: Name?, _ name: Name) throws(EntryCodingError) {
+func inOrder<Name: Comparable>(_ previous: Name?, _ name: Name) throws(EntryCodingError) {
     if let previous, previous >= name { throw EntryCodingError(description: "a snapshot of consumer groups is not sorted") }
 }

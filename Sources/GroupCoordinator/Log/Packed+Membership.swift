@@ -21,12 +21,16 @@ extension PackedWriter {
         text(member.clientHost)
         signed(Int64(member.sessionTimeoutMilliseconds))
         signed(Int64(member.rebalanceTimeoutMilliseconds))
-        count(member.protocols.count)
-        for offered in member.protocols {
+        protocols(member.protocols)
+        bytes(member.assignment)
+    }
+
+    mutating func protocols(_ protocols: [MemberProtocol]) {
+        count(protocols.count)
+        for offered in protocols {
             text(offered.name)
             bytes(offered.metadata)
         }
-        bytes(member.assignment)
     }
 
     mutating func fact(_ fact: RebalanceFact) {
@@ -72,14 +76,18 @@ extension PackedReader {
         let clientHost = try commonText()
         let sessionTimeout = try int32()
         let rebalanceTimeout = try int32()
+        return MemberImage(
+            id: id, instanceID: instanceID, clientID: clientID, clientHost: clientHost, sessionTimeoutMilliseconds: sessionTimeout,
+            rebalanceTimeoutMilliseconds: rebalanceTimeout, protocols: try protocols(), assignment: try bytes())
+    }
+
+    mutating func protocols() throws(EntryCodingError) -> [MemberProtocol] {
         var protocols: [MemberProtocol] = []
         for _ in 0..<(try count(elementBytes: 2)) {
             let name = try commonText()
             protocols.append(MemberProtocol(name: name, metadata: try bytes()))
         }
-        return MemberImage(
-            id: id, instanceID: instanceID, clientID: clientID, clientHost: clientHost, sessionTimeoutMilliseconds: sessionTimeout,
-            rebalanceTimeoutMilliseconds: rebalanceTimeout, protocols: protocols, assignment: try bytes())
+        return protocols
     }
 
     mutating func fact() throws(EntryCodingError) -> RebalanceFact {

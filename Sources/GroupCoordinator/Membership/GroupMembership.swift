@@ -2,22 +2,29 @@ package import Environment
 
 /// The replicated membership of a group, with one case for each group protocol.
 ///
-/// Code that is not specific to one protocol switches over it without a `default`. A new case, such as KIP-848's consumer groups, then
-/// fails to compile at every place that has to handle it.
+/// Code that is not specific to one protocol switches over it without a `default`. A new case, such as share groups, then fails to compile
+/// at every place that has to handle it.
 package enum GroupMembership: Equatable, Sendable {
     /// JoinGroup, SyncGroup and Heartbeat. Also a group that has only ever had offsets.
     case classic(ClassicMembership)
+    /// ConsumerGroupHeartbeat (KIP-848). Indirect, so that it does not enlarge the classic groups.
+    indirect case consumer(ConsumerMembership)
 
-    /// The number of the last generation; 0 before the first.
+    /// Nil for a group of another protocol.
+    package var consumer: ConsumerMembership? { if case .consumer(let consumer) = self { consumer } else { nil } }
+
+    /// The number of the last generation, or the group epoch; 0 before the first.
     package var generation: Int32 {
         switch self {
         case .classic(let classic): classic.generation
+        case .consumer(let consumer): consumer.epoch
         }
     }
 
     var hasMembers: Bool {
         switch self {
         case .classic(let classic): !classic.members.isEmpty
+        case .consumer(let consumer): !consumer.members.isEmpty
         }
     }
 
@@ -25,6 +32,15 @@ package enum GroupMembership: Equatable, Sendable {
     package var emptySince: WallTime? {
         switch self {
         case .classic(let classic): classic.emptySince
+        case .consumer(let consumer): consumer.emptySince
+        }
+    }
+
+    /// The last rebalances, oldest first.
+    var history: [RebalanceFact] {
+        switch self {
+        case .classic(let classic): classic.history
+        case .consumer(let consumer): consumer.history
         }
     }
 
@@ -32,6 +48,7 @@ package enum GroupMembership: Equatable, Sendable {
     var subscription: GroupSubscription {
         switch self {
         case .classic(let classic): classic.subscription
+        case .consumer(let consumer): consumer.subscription
         }
     }
 
@@ -43,6 +60,22 @@ package enum GroupMembership: Equatable, Sendable {
             self = .classic(ClassicMembership())
             update(&classic)
             self = .classic(classic)
+        case .consumer: break
+        }
+    }
+
+    /// Replays a record of the consumer protocol.
+    mutating func replay(_ change: ConsumerChange) {
+        switch change {
+        case .begun(let epoch, let time): self = .consumer(ConsumerMembership(epoch: epoch, emptySince: time, history: history))
+        case .ended(let time):
+            self = .classic(ClassicMembership(protocolType: ConsumerProtocolBytes.protocolType, emptySince: time, history: history))
+        default:
+            guard var consumer else { return }
+            // Drop the enum's reference first, or the update would copy the member table.
+            self = .classic(ClassicMembership())
+            consumer.replay(change)
+            self = .consumer(consumer)
         }
     }
 }

@@ -9,31 +9,41 @@ import KafkaProtocol
 struct Memberships {
     private let state: GroupShardState
     private let classic: ClassicGroupTable
+    private let consumer: ConsumerGroupTable
 
-    init(state: GroupShardState, classic: ClassicGroupTable) {
+    init(state: GroupShardState, classic: ClassicGroupTable, consumer: ConsumerGroupTable) {
         self.state = state
         self.classic = classic
+        self.consumer = consumer
     }
 
     /// Whether the group has no members, and none that are about to join.
     func isEmpty(_ group: String) -> Bool {
         switch state.membership(of: group) {
         case .classic, nil: classic.isEmpty(group)
+        case .consumer: consumer.live[group] == nil
         }
     }
 
-    /// Checks that a client may commit offsets to the group. A valid commit also renews the member's session.
+    /// Checks that a client may commit offsets to the group. In a classic group, a valid commit also renews the member's session.
+    /// - Parameter partitions: those of the request. They matter only if a member commits with an old epoch.
     /// - Returns: the error to respond with; nil if the commit is allowed.
-    func validateCommit(to group: String, by committer: Committer, version: Int16, at now: Instant) -> ErrorCode? {
+    func validateCommit(
+        to group: String, by committer: Committer, version: Int16, at now: Instant, of partitions: () -> [GroupPartition]
+    ) -> ErrorCode? {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateCommit(to: group, by: committer, version: version, at: now)
+        case .consumer: consumer.validateCommit(to: group, by: committer, version: version, of: partitions)
         }
     }
 
     /// The same for a commit in a transaction.
-    func validateTransactionalCommit(to group: String, by committer: Committer, at now: Instant) -> ErrorCode? {
+    func validateTransactionalCommit(
+        to group: String, by committer: Committer, at now: Instant, of partitions: () -> [GroupPartition]
+    ) -> ErrorCode? {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateTransactionalCommit(to: group, by: committer, at: now)
+        case .consumer: committer.isAnonymous ? nil : consumer.validateCommit(to: group, by: committer, version: nil, of: partitions)
         }
     }
 
@@ -43,6 +53,7 @@ struct Memberships {
         switch state.membership(of: group) {
         // As in Kafka, a classic group ignores the member id and the epoch.
         case .classic, nil: nil
+        case .consumer: consumer.validateFetch(from: group, member: member, epoch: epoch)
         }
     }
 
@@ -51,6 +62,7 @@ struct Memberships {
     func validateOffsetDeletion(in group: String) -> ErrorCode? {
         switch state.membership(of: group) {
         case .classic: classic.validateOffsetDeletion(in: group)
+        case .consumer: nil
         case nil: .groupIdNotFound
         }
     }
@@ -59,6 +71,7 @@ struct Memberships {
     func offsetExpiry(of group: String, _ membership: GroupMembership) -> OffsetExpiry {
         switch membership {
         case .classic(let logged): classic.offsetExpiry(of: group, logged)
+        case .consumer(let logged): logged.emptySince.map { .sinceEmpty($0) } ?? .sinceCommit
         }
     }
 }

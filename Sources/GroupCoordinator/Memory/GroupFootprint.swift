@@ -1,4 +1,5 @@
 import Coordination
+import KafkaProtocol
 
 /// The estimated memory of one consumer group on its coordinator, in parts that change separately.
 package struct GroupFootprint: Footprint, Equatable {
@@ -40,6 +41,28 @@ extension MemberImage {
     }
 }
 
+extension ConsumerMemberInfo {
+    /// The member in both images and in the leader's table, without its subscription and its partitions.
+    func footprint(id: String) -> Int {
+        let names: Int = id.utf8.count + clientID.utf8.count + (instanceID?.utf8.count ?? 0) + (rackID?.utf8.count ?? 0)
+        return 1024 + MemberImage.footprint(names: names, classic?.protocols ?? [])
+    }
+}
+
+extension TopicSubscription {
+    /// Members with equal subscriptions share one.
+    var footprint: Int {
+        let patternBytes = pattern.map { $0.expression.text.utf8.count + $0.principal.text.utf8.count } ?? 0
+        return names.reduce(128 + patternBytes) { $0 + 48 + $1.text.utf8.count }
+    }
+}
+
+extension GroupTopicPartition {
+    static let targetBytes = 24
+    /// In the member's assignment, and in the leader's tables of held and awaited partitions.
+    static let heldBytes = 104
+}
+
 extension PendingMember {
     func footprint(id: String) -> Int { 256 + id.utf8.count + clientID.utf8.count }
 }
@@ -48,18 +71,22 @@ extension GroupMembership {
     var historyFootprint: Int {
         switch self {
         case .classic(let classic): classic.history.reduce(1 + (classic.protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes }
+        case .consumer(let consumer): consumer.history.reduce(1) { $0 + $1.detailBytes }
         }
     }
 
     var membersFootprint: Int {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.footprint }
+        case .consumer(let consumer): consumer.index.footprint + consumer.topics.count * 256
         }
     }
 
     var assignmentsFootprint: Int {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.assignment.count }
+        // Counted with the members.
+        case .consumer: 0
         }
     }
 }

@@ -13,10 +13,23 @@ final class GroupMemory {
 
     /// A rebalance is never rejected for its history. When memory is short, it is recorded without details instead.
     func fitted(_ change: GroupRecord.Change) -> GroupRecord.Change {
-        guard case .generation(var generation) = change, !shard.hasSpareRoom(for: generation.fact.detailBytes) else { return change }
-        generation.fact.causes = []
-        generation.fact.lastToJoin = nil
-        return .generation(generation)
+        switch change {
+        case .generation(var generation):
+            generation.fact = fitted(generation.fact)
+            return .generation(generation)
+        case .consumer(.target(var target)):
+            target.fact = target.fact.map { fitted($0) }
+            return .consumer(.target(target))
+        default: return change
+        }
+    }
+
+    private func fitted(_ fact: RebalanceFact) -> RebalanceFact {
+        guard !shard.hasSpareRoom(for: fact.detailBytes) else { return fact }
+        var fact = fact
+        fact.causes = []
+        fact.lastToJoin = nil
+        return fact
     }
 
     /// Whether the group may grow. A new group also needs room for itself.
@@ -47,6 +60,10 @@ final class GroupMemory {
     func replayed(_ change: GroupRecord.Change, of group: String, in image: GroupsImage) {
         switch change {
         case .generation, .memberReplaced: countMembers(of: group, in: image)
+        case .consumer(.begun), .consumer(.ended), .consumer(.target), .consumer(.settled): countMembers(of: group, in: image)
+        case .consumer:
+            let bytes = image.groups[group]?.membership.membersFootprint ?? 0
+            update(group) { $0.loggedMembers = bytes }
         case .membersRemoved: if !(image.groups[group]?.membership.hasMembers ?? false) { countMembers(of: group, in: image) }
         case .assignment: countAssignments(of: group, in: image)
         case .offsetsRemoved: countOffsets(of: group, in: image)

@@ -16,7 +16,9 @@ extension OffsetManager {
     ) {
         let committer = Committer(
             member: request.memberId, instance: request.groupInstanceId, generation: request.generationIdOrMemberEpoch, client: client)
-        var refusal = memberships.validateCommit(to: request.groupId, by: committer, version: version, at: decision.now)
+        var refusal = memberships.validateCommit(to: request.groupId, by: committer, version: version, at: decision.now) {
+            request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
+        }
         if state.mutant == .zombieCommitAccepted, state.image.groups[request.groupId] != nil { refusal = nil }
         if refusal == nil, state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
             refusal = .coordinatorNotAvailable

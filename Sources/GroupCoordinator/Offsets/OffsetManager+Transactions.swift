@@ -84,7 +84,9 @@ extension OffsetManager {
         if state.image.transactional.hasEnded(transaction) { return .producerFenced }
         let committer = Committer(
             member: request.memberId, instance: request.groupInstanceId, generation: request.generationId, client: client)
-        return memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now)
+        return memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now) {
+            request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
+        }
     }
 
     /// Pending offsets need room of their own, and keep it if the transaction commits.

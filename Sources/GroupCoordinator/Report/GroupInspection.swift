@@ -18,6 +18,9 @@ package struct GroupInspection: Sendable, Encodable {
         package var disconnectedMs: Int64?
         /// Topics and partitions; nil if the assignment is not of the consumer protocol.
         package var assignment: [String: [Int32]]?
+        /// The member epoch and the target assignment; nil in a classic group.
+        package var epoch: Int32?
+        package var target: [String: [Int32]]?
     }
 
     /// A member id that was given out and has not been used yet.

@@ -16,12 +16,16 @@ package struct GroupsReport: Sendable {
     package var tallies: NameTable<GroupTally>
 }
 
-/// A group's state under the names that DescribeGroups has for it.
+/// A group's state under the names that ListGroups has for it.
 package enum GroupState: String, CaseIterable, Sendable {
     case empty = "Empty"
     case preparing = "PreparingRebalance"
     case completing = "CompletingRebalance"
     case stable = "Stable"
+    /// A consumer group (KIP-848) whose target assignment is older than its epoch.
+    case assigning = "Assigning"
+    /// A consumer group in which some member does not have its target yet.
+    case reconciling = "Reconciling"
 }
 
 extension LivePhase {

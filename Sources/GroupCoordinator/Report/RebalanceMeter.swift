@@ -3,9 +3,9 @@ package import Environment
 /// The rebalance durations of all groups that a core has coordinated since it started. Confined to the core. It outlives the core's shards,
 /// so that the totals never decrease.
 package final class RebalanceMeter {
-    /// From the beginning of a rebalance to its generation.
+    /// From the beginning of a rebalance to its generation, or to its target assignment.
     package private(set) var joins = DurationHistogram()
-    /// From the generation to its assignment.
+    /// From the generation to its assignment, or from the target assignment until all members have reached it.
     package private(set) var syncs = DurationHistogram()
 
     private var rebalanceLog = RebalanceLog()
@@ -21,6 +21,12 @@ package final class RebalanceMeter {
             joins.note(nanoseconds: Self.nanoseconds(generation.fact.joinMilliseconds))
             logRebalance(of: group, generation.fact)
         case .assignment(_, _, let milliseconds): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
+        case .consumer(.target(let target)):
+            guard let fact = target.fact else { return }
+            joins.note(nanoseconds: Self.nanoseconds(fact.joinMilliseconds))
+            logRebalance(of: group, fact)
+        case .consumer(.settled(let milliseconds, _)): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
+        case .consumer: break
         case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded,
             .latestPendingOffsets:
             break

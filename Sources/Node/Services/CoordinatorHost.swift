@@ -81,9 +81,11 @@ final class CoordinatorHost: CoreService {
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
             exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances,
-            memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget))
+            memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget),
+            catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(
-            group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster, performer: deletedTopics,
+            group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster,
+            performer: GroupEffectPerformer(deletedTopics: deletedTopics, runtime: gateway.runtime),
             environment: node.environment, mutant: node.configuration.mutant)
         shard.replica = try opener.add(
             group, GroupMachine(shard), checkpoint?.mark ?? .initial(first), in: GroupShard.directory(of: group), isNewcomer: isNewcomer)
@@ -122,6 +124,28 @@ final class CoordinatorHost: CoreService {
 
     private func transactionSettings(_ image: MetadataImage) -> TransactionSettings {
         TransactionSettings(node.configuration.brokerSettings(in: image), firstEpoch: node.configuration.firstProducerEpoch)
+    }
+}
+
+/// Does the work outside a shard that the group coordinator asks for.
+private struct GroupEffectPerformer: EffectPerformer {
+    typealias Logic = ConsumerGroups
+
+    let deletedTopics: DeletedTopicFinder
+    let runtime: CoreRuntime
+
+    func perform(_ effect: GroupEffect, of shard: GroupShard) {
+        switch effect {
+        case .findDeletedTopics(let topics, let time): deletedTopics.find(among: topics, at: time, for: shard)
+        case .assign(let job):
+            runtime.runOnLane(runtime.environment.assignmentLane) { _ in
+                job.run()
+            } done: { [weak shard, clock = runtime.environment.clock] result in
+                shard?.logic.consumer.planner.finished(result, at: clock.now)
+                // The shard reads its next deadline after each decision.
+                shard?.submit { _, _ in }
+            }
+        }
     }
 }
 

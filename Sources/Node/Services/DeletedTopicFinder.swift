@@ -7,22 +7,18 @@ import GroupCoordinator
 /// Finds out which committed offsets belong to deleted topics, and has the core's group coordinator shards remove them.
 ///
 /// A topic may have been created again under the same name. Offsets that were committed after that must stay.
-final class DeletedTopicFinder: EffectPerformer {
-    typealias Logic = ConsumerGroups
-
+final class DeletedTopicFinder {
     /// Weak, because the gateway owns the shards, which own their performer.
     private weak var gateway: GatewayCore?
 
     init(_ gateway: GatewayCore) { self.gateway = gateway }
 
-    func perform(_ effect: GroupEffect, of shard: GroupShard) {
-        switch effect {
-        case .findDeletedTopics(let topics, let time):
-            askController(about: topics, at: time) { [weak shard] ends in
-                // After a failure, the shard asks again with its next scan for expired offsets.
-                guard let ends else { return }
-                shard?.submit { groups, decision in groups.offsets.cleaner.topicsDeleted(ends, &decision) }
-            }
+    /// Asks the controller which of these topics were deleted, for one shard.
+    func find(among topics: Set<String>, at time: WallTime, for shard: GroupShard) {
+        askController(about: topics, at: time) { [weak shard] ends in
+            // After a failure, the shard asks again with its next scan for expired offsets.
+            guard let ends else { return }
+            shard?.submit { groups, decision in groups.offsets.cleaner.topicsDeleted(ends, &decision) }
         }
     }
 

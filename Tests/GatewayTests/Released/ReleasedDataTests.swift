@@ -39,6 +39,7 @@ import Testing
         let members = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap { group in
             switch group.membership {
             case .classic(let classic): Array(classic.members.values)
+            case .consumer: []
             }
         }
         #expect(members.map(\.instanceID) == ["static-1"])

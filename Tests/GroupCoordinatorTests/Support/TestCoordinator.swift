@@ -112,6 +112,7 @@ extension GroupImage {
         get {
             switch membership {
             case .classic(let classic): classic
+            case .consumer: ClassicMembership()
             }
         }
         set { membership = .classic(newValue) }

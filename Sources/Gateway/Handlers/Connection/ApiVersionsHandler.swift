@@ -26,6 +26,8 @@ struct ApiVersionsHandler: RequestHandler {
     /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
 
+    private static let consumerProtocolKeys = [ApiKey.consumerGroupHeartbeat.rawValue, ApiKey.consumerGroupDescribe.rawValue]
+
     static func admit(_ message: inout ApiVersionsRequest, for access: Access) -> Admission<ApiVersionsResponse> {
         .served
     }
@@ -42,17 +44,19 @@ struct ApiVersionsHandler: RequestHandler {
                 version: message.clientSoftwareVersion.prefix(bytesMax: Self.softwareBytesMax))
         }
         response.apiKeys = served
+        if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
     }
 
-    /// Reports the cluster's feature level as a Kafka feature (KIP-584), and the transaction version, from which clients choose their
-    /// protocol.
+    /// Reports the cluster's feature level as a Kafka feature (KIP-584), the group version, and the transaction version, from which
+    /// clients choose their protocol.
     private static func addFeatures(to response: inout ApiVersionsResponse, _ image: MetadataImage) {
         let (known, level) = (FeatureLevel.known, image.featureLevel.rawValue)
         response.supportedFeatures = [
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },
+            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.groupName, 0, FeatureLevel.groupVersion) },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
@@ -62,6 +66,10 @@ struct ApiVersionsHandler: RequestHandler {
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
             .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
+        let group = image.featureLevel.groupFeature
+        guard group > 0 else { return }
+        response.finalizedFeatures.append(
+            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.groupName, group, group) })
     }
 
     /// KIP-511: letters, digits, `-` and `.`, with a letter or digit at both ends.

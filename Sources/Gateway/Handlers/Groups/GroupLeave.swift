@@ -20,6 +20,6 @@ extension CoordinatorClient {
     package func leave(_ leave: GroupLeave, _ done: @escaping (Result<LeaveGroupResponse, CoordinatorError>) -> Void) {
         onGroup(
             leave.message.groupId, for: nil,
-            { $0.classic.leave(leave.message, version: leave.version, from: leave.client, reply: $1, &$2) }, done: done)
+            { $0.leave(leave.message, version: leave.version, from: leave.client, reply: $1, &$2) }, done: done)
     }
 }

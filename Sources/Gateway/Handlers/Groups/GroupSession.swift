@@ -35,16 +35,19 @@ final class GroupSession {
         client = GroupClient(
             connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote),
             isProven: ProvenClients.contain(software, clientID: clientID))
+        client.holding = ProvenClients.holding(of: software)
+        client.connectedAt = connection.openedAt
     }
 
     /// A connection's principal does not change once it has sent a group request.
-    func charge(to user: String) { client.user = user }
+    func identify(as principal: Principal, chargedTo user: String) { (client.principal, client.user) = ("\(principal)", user) }
 
     func note(clientID: String?, _ software: ClientSoftware?) {
         guard !client.clientID.hasSameBytes(as: clientID ?? "") || self.software != software else { return }
         client.clientID = clientID ?? ""
         self.software = software
         client.isProven = ProvenClients.contain(software, clientID: clientID)
+        client.holding = ProvenClients.holding(of: software)
     }
 
     /// Records that a member has used the connection. The id is empty for a member that has not been assigned one yet.
@@ -80,7 +83,7 @@ extension Request {
             return session
         }
         let session = GroupSession(connection, clientID: clientID)
-        session.charge(to: memoryOwner)
+        session.identify(as: context.principal, chargedTo: memoryOwner)
         connection.groupSession = session
         return session
     }

@@ -29,10 +29,10 @@ struct HeartbeatHandler: RequestHandler {
         }
         // A retry is not held. A later request may have sent its release already, and would then wait for the whole hold time.
         let again: GroupOperation<HeartbeatResponse> = { groups, reply, decision in
-            groups.classic.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
+            groups.heartbeat(message, from: client, holdFor: nil, reply: reply, &decision)
         }
         coordinatorClient.onGroup(message.groupId, for: request, again: again) { groups, reply, decision in
-            groups.classic.heartbeat(message, from: client, holdFor: holdFor, reply: reply, &decision)
+            groups.heartbeat(message, from: client, holdFor: holdFor, reply: reply, &decision)
         } done: { result in
             if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }
             request.respond(

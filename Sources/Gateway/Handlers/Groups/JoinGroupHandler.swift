@@ -24,7 +24,7 @@ struct JoinGroupHandler: RequestHandler {
         let (version, group) = (request.version, message.groupId)
         let client = disconnects.noteMember(message.memberId, of: group, on: request)
         coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
-            groups.classic.join(message, version: version, from: client, reply: reply, &decision)
+            groups.join(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(let response):

@@ -14,7 +14,7 @@ struct LeaveGroupHandler: RequestHandler {
     let disconnects: GroupDisconnects
 
     /// How long to wait for another node that coordinates the group.
-    private static let forwardingTimeout: Duration = .seconds(1)
+    static let forwardingTimeout: Duration = .seconds(1)
 
     static func admit(_ message: inout LeaveGroupRequest, for access: Access) -> Admission<LeaveGroupResponse> {
         access.toGroup(message.groupId, .read) { code in .with { $0.errorCode = code } }

@@ -1,3 +1,5 @@
+import GroupCoordinator
+
 /// The client libraries that tolerate held heartbeats, as tested with the real libraries (`Tests/Clients/test_heartbeats.py`). Their
 /// commits, joins and leaves never wait for a held heartbeat, and they do not time out. They use one connection for a member for as long as
 /// it stays open.
@@ -30,6 +32,13 @@ enum ProvenClients {
         }
         guard let clientID, let (prefix, least) = clientIDs.first(where: { clientID.hasPrefix($0.prefix) }) else { return false }
         return !version(clientID.dropFirst(prefix.count)).lexicographicallyPrecedes(least)
+    }
+
+    /// The same question for ConsumerGroupHeartbeat. Confluent's clients for other languages wrap librdkafka.
+    static func holding(of software: ClientSoftware?) -> HeartbeatHolding {
+        guard let name = software?.name else { return .untested }
+        if name == java || name == "martlet" { return .waits }
+        return name == "librdkafka" || name.hasPrefix("confluent-kafka-") ? .timesOut : .untested
     }
 
     /// Whether this library's static members, which close without leaving, await the heartbeat response when they close.

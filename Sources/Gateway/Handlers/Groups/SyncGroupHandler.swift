@@ -18,7 +18,7 @@ struct SyncGroupHandler: RequestHandler {
         let version = request.version
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         coordinatorClient.onGroup(message.groupId, for: request) { groups, reply, decision in
-            groups.classic.sync(message, version: version, from: client, reply: reply, &decision)
+            groups.sync(message, version: version, from: client, reply: reply, &decision)
         } done: { result in
             switch result {
             case .success(let response): request.respond(response)

@@ -57,6 +57,14 @@ package struct RebalanceCause: Equatable, Sendable {
         case pendingExpired = 11
         /// This node became the group's coordinator while a rebalance was under way.
         case coordinatorMoved = 12
+        /// A member of a consumer group did not revoke partitions within its rebalance timeout, which is `milliseconds`.
+        case notRevoked = 13
+        /// The topics of a consumer group have changed. `detail` names one of them.
+        case topicsChanged = 14
+        /// Most members of a consumer group now prefer the assignor in `detail`.
+        case assignorChanged = 15
+        /// The group has migrated to the protocol in `detail`: `consumer` or `classic`.
+        case protocolChanged = 16
     }
 
     package var kind: Kind

@@ -1,7 +1,6 @@
 import Environment
 import KafkaMessages
 import KafkaProtocol
-import NIOCore
 
 extension ClassicReporter {
     func inspect(_ name: String, at now: Instant) -> GroupInspection? {
@@ -34,17 +33,7 @@ extension ClassicReporter {
     /// Parses an assignment. Returns an empty map before the first assignment, and nil if it cannot be parsed.
     private static func partitions(_ assignment: Bytes) -> [String: [Int32]]? {
         if assignment.isEmpty { return [:] }
-        do throws(ProtocolError) {
-            return try WireReader.open(ByteBuffer(bytes: assignment)) { reader throws(ProtocolError) in
-                let version = try reader.int16()
-                guard version >= 0 else { throw .unsupportedVersion(version) }
-                // An unknown version is parsed as the newest known one, because later versions only append fields.
-                let known = min(version, ConsumerProtocolAssignment.versions.upperBound)
-                let assigned = try ConsumerProtocolAssignment(from: &reader, version: known).assignedPartitions
-                return Dictionary(assigned.map { ($0.topic, $0.partitions) }, uniquingKeysWith: +)
-            }
-        } catch {
-            return nil
-        }
+        let assigned = ConsumerProtocolBytes.parse(ConsumerProtocolAssignment.self, from: assignment)?.message.assignedPartitions
+        return assigned.map { topics in Dictionary(topics.map { ($0.topic, $0.partitions) }, uniquingKeysWith: +) }
     }
 }

@@ -65,11 +65,7 @@ final class ClassicReporter {
             description.groupState = LivePhase.empty.name
             description.protocolType = logged.protocolType ?? ""
         } else {
-            description.groupState = "Dead"
-            if version >= 6 {
-                description.errorCode = .groupIdNotFound
-                description.errorMessage = "Group \(name) not found."
-            }
+            return .dead(name, version: version, "not found")
         }
         return description
     }
@@ -92,5 +88,15 @@ final class ClassicReporter {
             entry.memberAssignment = ByteBuffer(bytes: assigned.isEmpty ? group.formerAssignments[member.id] ?? [] : assigned)
             return entry
         }
+    }
+}
+
+extension DescribeGroupsResponse.DescribedGroup {
+    /// What DescribeGroups returns if there is no such classic group.
+    static func dead(_ name: String, version: Int16, _ reason: String) -> Self {
+        var description = Self()
+        (description.groupId, description.groupState) = (name, "Dead")
+        if version >= 6 { (description.errorCode, description.errorMessage) = (.groupIdNotFound, "Group \(name) \(reason).") }
+        return description
     }
 }

@@ -37,7 +37,8 @@ extension ClassicProtocol {
         case .empty, .preparing: decision.answerHeartbeat(reply, .rebalanceInProgress)
         case .completing: decision.answerHeartbeat(reply, .none)
         case .stable:
-            guard let hold = hold(for: member, atMost: holdFor) else {
+            let hold = Self.hold(atMost: holdFor, interval: member.heartbeatInterval, session: member.sessionTimeout, state.limits)
+            guard let hold else {
                 decision.answerHeartbeat(reply, .none)
                 return
             }
@@ -53,11 +54,12 @@ extension ClassicProtocol {
         member.answerHeartbeat(.none, &decision)
     }
 
-    private func hold(for member: LiveMember, atMost holdFor: Duration?) -> Duration? {
+    /// - Parameter interval: the time between the member's last heartbeats; nil if it is not known.
+    static func hold(atMost holdFor: Duration?, interval: Duration?, session: Duration, _ limits: GroupLimits) -> Duration? {
         guard let holdFor else { return nil }
-        let interval = member.heartbeatInterval ?? state.limits.heartbeatIntervalAssumed
+        let interval = interval ?? limits.heartbeatIntervalAssumed
         // Hold for nearly the entire interval, because the member cannot learn of a rebalance during the remainder.
-        let hold = min(holdFor, state.limits.heartbeatHoldMax, member.sessionTimeout / 10 * 3, interval / 20 * 19)
+        let hold = min(holdFor, limits.heartbeatHoldMax, session / 10 * 3, interval / 20 * 19)
         // A shorter hold is not worth a timer.
         return hold >= .milliseconds(20) ? hold : nil
     }

@@ -12,30 +12,12 @@ extension ClassicProtocol {
         _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
         _ decision: inout GroupDecision
     ) {
-        var response = LeaveGroupResponse()
-        if request.groupId.isEmpty {
-            response.errorCode = .invalidGroupId
-            decision.answer(reply, response)
-            return
-        }
+        if request.groupId.isEmpty { return decision.answer(reply, .with { $0.errorCode = .invalidGroupId }) }
         var leavers: [(LiveMember, RebalanceCause)] = []
         let group = table.live[request.groupId]
-        func take(_ identity: LeaveGroupRequest.MemberIdentity) -> ErrorCode {
+        let response = LeaveGroupResponse(to: request, version: version) { identity in
             guard let group else { return table.refusal(forAbsent: request.groupId) }
             return takeLeave(identity, of: group, client, &leavers)
-        }
-        if version < 3 {
-            var identity = LeaveGroupRequest.MemberIdentity()
-            identity.memberId = request.memberId
-            response.errorCode = take(identity)
-        } else {
-            for identity in request.members {
-                var entry = LeaveGroupResponse.MemberResponse()
-                entry.memberId = identity.memberId
-                entry.groupInstanceId = identity.groupInstanceId
-                entry.errorCode = take(identity)
-                response.members.append(entry)
-            }
         }
         if let group {
             rebalancer.remove(leavers, from: group, answering: .unknownMemberId, &decision)

@@ -80,3 +80,18 @@ extension HeartbeatResponse {
         errorCode = error
     }
 }
+
+extension LeaveGroupResponse {
+    /// - Parameter leave: is called for each member that the request names, and returns its error code.
+    init(to request: LeaveGroupRequest, version: Int16, leave: (LeaveGroupRequest.MemberIdentity) -> ErrorCode) {
+        self.init()
+        guard version >= 3 else {
+            errorCode = leave(.with { $0.memberId = request.memberId })
+            return
+        }
+        for identity in request.members {
+            let code = leave(identity)
+            members.append(.with { ($0.memberId, $0.groupInstanceId, $0.errorCode) = (identity.memberId, identity.groupInstanceId, code) })
+        }
+    }
+}

@@ -19,7 +19,7 @@ final class JoinAdmission {
         let bytes = request.protocols.reduce(0) { $0 + $1.name.utf8.count + $1.metadata.readableBytes }
         if bytes > state.limits.memberMetadataBytesMax { return .invalidRequest }
         switch state.membership(of: request.groupId) {
-        case .classic: return nil
+        case .classic, .consumer: return nil
         case nil: if table.live[request.groupId] != nil { return nil }
         }
         // A request with an unknown member id must not create a group.

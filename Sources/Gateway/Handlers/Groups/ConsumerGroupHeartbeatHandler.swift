@@ -1,0 +1,101 @@
+import Authorization
+import Coordination
+import Environment
+import GroupCoordinator
+import KafkaMessages
+import KafkaProtocol
+import PeerCalls
+
+/// ConsumerGroupHeartbeat, v0-v1 (KIP-848). For clients that tolerate it (``ProvenClients``) the response is held back until the member's
+/// assignment changes.
+///
+/// Clients treat most error codes as fatal. A passing problem is always COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE or
+/// NOT_COORDINATOR.
+///
+/// - v1: regular expressions; the client makes its member id (KIP-1082).
+struct ConsumerGroupHeartbeatHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...1
+
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+    let cluster: ClusterState
+    let coordinatorClient: CoordinatorClient
+    let disconnects: GroupDisconnects
+
+    private typealias Response = ConsumerGroupHeartbeatResponse
+
+    static func admit(_ message: inout ConsumerGroupHeartbeatRequest, for access: Access) -> Admission<ConsumerGroupHeartbeatResponse> {
+        guard access.allows(.read, on: .group, message.groupId) else { return .refused(failure(.groupAuthorizationFailed)) }
+        // The coordinator checks the topics that an expression matches.
+        let topics = message.subscribedTopicNames ?? []
+        guard access.needsCheck(ofNames: topics.count), !topics.allSatisfy({ access.allows(.describe, on: .topic, $0) }) else {
+            return .served
+        }
+        return .refused(failure(.topicAuthorizationFailed))
+    }
+
+    func handle(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
+        guard cluster.enablesConsumerProtocol else {
+            return request.respond(Self.failure(.unsupportedVersion, "The consumer group protocol is disabled on this node."))
+        }
+        let owned = (message.topicPartitions ?? []).reduce(0) { $0 + 1 + $1.partitions.count }
+        guard request.context.take(work: owned + (message.subscribedTopicNames?.count ?? 0)) else {
+            return request.respond(Self.failure(.invalidRequest, "The request names too many topics and partitions."))
+        }
+        guard message.memberEpoch >= 0 else { return leave(message, request) }
+        let (version, group) = (request.version, message.groupId)
+        let client = disconnects.noteMember(message.memberId, of: group, on: request)
+        // Responses are sent in order, so hold it only if no other request is in flight.
+        let mayHold = request.connection.requestsInFlight == 1
+        if mayHold {
+            request.groupSession.held = GroupSession.Held(slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
+        }
+        // A retry is not held. A later request may have sent its release already.
+        let again: GroupOperation<Response> = { groups, reply, decision in
+            groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: false, reply: reply, &decision)
+        }
+        coordinatorClient.onGroup(group, for: request, again: again) { groups, reply, decision in
+            groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: mayHold, reply: reply, &decision)
+        } done: { result in
+            if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }
+            switch result {
+            case .success(let response):
+                // In v0 a new member may get its id in this response.
+                if message.memberId.isEmpty, request.connection.isOpen, let id = response.memberId {
+                    _ = disconnects.noteMember(id, of: group, on: request)
+                }
+                request.respond(response)
+            case .failure(let error): request.respond(Self.failure(ErrorCode(error, to: request.apiKey)))
+            }
+        }
+    }
+
+    /// A closing client sends its leave once, to the coordinator that it knows. So it is served even if the connection has closed, and a
+    /// node that is no longer the coordinator forwards it as a LeaveGroup.
+    private func leave(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
+        let (version, client) = (request.version, request.groupSession.client)
+        disconnects.forgetMembers([message.memberId], of: message.groupId, in: request.groupSession)
+        coordinatorClient.onGroup(message.groupId, for: nil) { groups, reply, decision in
+            groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: false, reply: reply, &decision)
+        } done: { (result: Result<Response, CoordinatorError>) in
+            switch result {
+            case .success(let response): request.respond(response)
+            case .failure(.notCoordinator(let leader?)) where leader != shared.node && message.memberEpoch == -1:
+                let leave = LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (message.groupId, message.memberId) }
+                let call = LeaveGroupCall(clientID: client.clientID, host: client.host, version: 0, message: leave)
+                runtime.ask(for: LeaveGroupHandler.forwardingTimeout) {
+                    shared.peerClient.send(call, to: leader, done: $0)
+                } done: { response in
+                    let code = response.flatMap(\.self).flatMap(\.self)?.errorCode ?? .notCoordinator
+                    guard code.isNone else { return request.respond(Self.failure(code == .unknownMemberId ? code : .notCoordinator)) }
+                    request.respond(Response.with { ($0.memberId, $0.memberEpoch) = (message.memberId, message.memberEpoch) })
+                }
+            case .failure(let error): request.respond(Self.failure(ErrorCode(error, to: request.apiKey)))
+            }
+        }
+    }
+
+    private static func failure(_ code: ErrorCode, _ message: String? = nil) -> ConsumerGroupHeartbeatResponse {
+        .with { ($0.errorCode, $0.errorMessage) = (code, message) }
+    }
+}

@@ -1,0 +1,146 @@
+import Environment
+import GroupAssignment
+import KafkaProtocol
+
+/// Computes a consumer group's target assignment from copies of the group and of the metadata. It may run on any thread.
+package struct AssignmentJob: Equatable, Sendable {
+    let group: String
+    /// Unique in its shard.
+    let number: UInt64
+    let membership: ConsumerMembership
+    let catalog: any GroupCatalog
+
+    package static func == (one: Self, other: Self) -> Bool { one.number == other.number }
+
+    /// Whether the job is no larger than `limit`, counted as `GroupLimits.inlineAssignmentMax` is. Takes about `limit` steps at most.
+    func isWithin(_ limit: Int) -> Bool {
+        var size = membership.members.count
+        for subscription in membership.index.subscriptions.keys {
+            size += subscription.names.count
+            if let pattern = subscription.pattern { size += catalog.partitionCount + catalog.topicCount * Int(pattern.size) }
+            guard size <= limit else { return false }
+        }
+        for name in Set(membership.index.subscriptions.keys.flatMap(\.names)) {
+            size += Int(catalog.topic(named: name.text)?.partitionCount ?? 0)
+        }
+        return size <= limit
+    }
+
+    package func run() -> AssignmentResult {
+        var result = AssignmentResult(group: group, number: number, epoch: membership.epoch)
+        let subscribed = resolveSubscriptions()
+        var topics = Set(subscribed.values.joined()).sorted().compactMap { catalog.topic(named: $0.text) }
+        let racks = membership.index.membersWithRack > 0 ? catalog.racks : []
+        let replicaRacks = topics.map { racks.isEmpty ? [] : catalog.replicaRacks(ofTopic: $0.name) }
+        for index in topics.indices { topics[index].placement = replicaRacks[index].reduce(0) { ($0 ^ $1) &* 0x100_0000_01B3 } }
+        let assignor = membership.preferredAssignor(among: catalog.settings.assignors)
+        let changedTopic = firstChange(in: topics)
+        if let changedTopic {
+            result.cause = RebalanceCause(.topicsChanged, detail: changedTopic)
+        } else if assignor.rawValue != membership.assignor, !topics.isEmpty {
+            result.cause = RebalanceCause(.assignorChanged, detail: assignor.rawValue)
+        } else if membership.hasCurrentTarget {
+            return result
+        }
+        var input = AssignmentInput(topics: [], subscriptions: [], members: [], racks: racks)
+        input.topics = zip(topics, replicaRacks).map { AssignmentInput.Topic(partitionCount: $0.partitionCount, replicaRacks: $1) }
+        result.target = ConsumerChange.Target(
+            epoch: membership.epoch, assignor: assignor.rawValue, metadataVersion: catalog.version,
+            topics: changedTopic == nil ? nil : topics, members: assign(topics, subscribed, with: assignor, input))
+        return result
+    }
+
+    /// The topic names of each subscription. Topics that do not exist may be among them.
+    private func resolveSubscriptions() -> [TopicSubscription: [Name]] {
+        var matches = NameTable<[String]>()
+        var allowed: [TopicSubscription.Pattern: [Name]] = [:]
+        let allNames = membership.index.expressions.isEmpty ? [] : catalog.topicNames
+        for (pattern, member) in firstSubscribers() {
+            let text = pattern.expression.text
+            let matching = matches[text] ?? Self.filter(allNames, by: text)
+            matches[text] = matching
+            let address = String(member.info.clientHost.dropFirst())
+            allowed[pattern] = catalog.describable(matching, by: pattern.principal.text, at: address).map { Name($0) }
+        }
+        return Dictionary(uniqueKeysWithValues: membership.index.subscriptions.keys.map { ($0, $0.names + ($0.pattern.flatMap { allowed[$0] } ?? [])) })
+    }
+
+    /// For each pattern, the member with the lowest id. ACLs that depend on the host are checked against its address.
+    private func firstSubscribers() -> [TopicSubscription.Pattern: ConsumerMember] {
+        guard !membership.index.expressions.isEmpty else { return [:] }
+        var first: [TopicSubscription.Pattern: ConsumerMember] = [:]
+        for member in membership.members.unordered {
+            guard let pattern = member.info.subscription.pattern else { continue }
+            if first[pattern].map({ Name(member.id) < Name($0.id) }) ?? true { first[pattern] = member }
+        }
+        return first
+    }
+
+    private static func filter(_ names: [String], by expression: String) -> [String] {
+        do throws(TopicExpression.Invalid) {
+            return try TopicExpression(expression).filter(names)
+        } catch {
+            // It compiled when the member sent it. A release with stricter rules must still serve the group's other members.
+            return []
+        }
+    }
+
+    /// The name of a topic that differs from what the current target covers; nil if none does.
+    private func firstChange(in topics: [AssignedTopic]) -> String? {
+        if let changed = topics.first(where: { membership.topics[$0.id] != $0 }) { return changed.name }
+        guard topics.count != membership.topics.count else { return nil }
+        let ids = Set(topics.map(\.id))
+        return membership.topics.values.filter { !ids.contains($0.id) }.map(\.name).min()
+    }
+
+    /// - Parameter input: has the topics and the racks.
+    /// - Returns: the targets that change, by member id.
+    private func assign(
+        _ topics: [AssignedTopic], _ subscribed: [TopicSubscription: [Name]], with assignor: Assignor, _ input: AssignmentInput
+    ) -> [ConsumerChange.MemberTarget] {
+        var (byName, byID) = (NameTable<Int32>(), [KafkaUUID: Int32]())
+        for (index, topic) in topics.enumerated() { (byName[topic.name], byID[topic.id]) = (Int32(index), Int32(index)) }
+        var input = input
+        var numbers: [TopicSubscription: Int] = [:]
+        let members = membership.members.inOrder.map(\.value)
+        input.members.reserveCapacity(members.count)
+        for member in members {
+            let subscription = member.info.subscription
+            let number = numbers[subscription] ?? input.subscriptions.count
+            if number == input.subscriptions.count {
+                numbers[subscription] = number
+                input.subscriptions.append((subscribed[subscription] ?? []).compactMap { byName[$0.text] }.sorted())
+            }
+            let previous = member.target.compactMap { held in
+                byID[held.topic].map { AssignablePartition(topic: $0, partition: held.partition) }
+            }
+            input.members.append(
+                AssignmentInput.Member(
+                    id: member.id, instanceID: member.info.instanceID, rack: member.info.rackID, subscription: number, previous: previous))
+        }
+        return zip(members, assignor.assign(input)).compactMap { member, assigned in
+            let partitions = assigned.map { GroupTopicPartition(topic: topics[Int($0.topic)].id, partition: $0.partition) }.sorted()
+            return partitions == member.target ? nil : ConsumerChange.MemberTarget(member: member.id, partitions: partitions)
+        }
+    }
+}
+
+/// What an ``AssignmentJob`` has computed.
+package struct AssignmentResult: Sendable {
+    let group: String
+    let number: UInt64
+    /// The group epoch when the job began.
+    let epoch: Int32
+    /// Nil if the group's target is still current.
+    var target: ConsumerChange.Target?
+    /// What has changed apart from the members.
+    var cause: RebalanceCause?
+}
+
+extension ConsumerMembership {
+    /// The assignor that most members name. The order of `offered` breaks a tie, and decides if no member names any.
+    func preferredAssignor(among offered: [Assignor]) -> Assignor {
+        let votes = offered.map { index.assignorVotes[$0.rawValue] ?? 0 }
+        return zip(offered, votes).first { $1 == votes.max() }?.0 ?? .uniform
+    }
+}

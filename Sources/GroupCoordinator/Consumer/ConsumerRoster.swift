@@ -1,0 +1,122 @@
+import Coordination
+import Environment
+import KafkaProtocol
+
+/// Admits members to consumer groups and removes them, whichever protocol they speak.
+struct ConsumerRoster {
+    let state: GroupShardState
+    let table: ConsumerGroupTable
+    let planner: TargetPlanner
+    let migration: GroupMigration
+
+    // MARK: - Joining
+
+    /// Checks that the group has a place for one more member.
+    func checkPlace(among members: Int) throws(MemberRefusal) {
+        let limit = min(state.catalog.settings.membersMax, state.limits.parkedMax)
+        guard members >= limit else { return }
+        throw MemberRefusal(.groupMaxSizeReached, "The group has reached its maximum size of \(limit) members.")
+    }
+
+    /// Checks the limits on what a member adds to its group. A member that changes nothing adds nothing.
+    /// - Parameter former: the member so far, or the static member that it replaces.
+    func checkRoom(
+        for info: ConsumerMemberInfo, id: String, replacing former: ConsumerMember?, in name: String, from client: GroupClient
+    ) throws(MemberRefusal) {
+        let logged = table.live[name]?.logged
+        var growth = info.footprint(id: id) - (former.map { $0.info.footprint(id: $0.id) } ?? 0)
+        if logged?.index.subscriptions[info.subscription] == nil {
+            growth += info.subscription.footprint
+            let catalog = state.catalog
+            for name in info.subscription.names {
+                guard let topic = catalog.topic(named: name.text), logged?.topics[topic.id] == nil else { continue }
+                growth += Int(topic.partitionCount) * (GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes)
+            }
+        }
+        if let expression = info.subscription.pattern?.expression.text, let known = logged?.index.expressions, known[expression] == nil,
+            known.count >= state.limits.expressionsMax
+        {
+            throw MemberRefusal(.groupMaxSizeReached, "The group has \(known.count) regular expressions (limits.groups.expressions-max).")
+        }
+        // The metadata of the classic members must fit one log entry if the group becomes classic (KAFKA-20845).
+        let added = (info.classic?.metadataBytes ?? 0) - (former?.info.classic?.metadataBytes ?? 0)
+        guard added <= 0 || added + (logged?.index.classicMetadataBytes ?? 0) <= state.limits.groupMetadataBytesMax,
+            state.memory.admits(growth, for: name, by: client)
+        else { throw MemberRefusal(.groupMaxSizeReached, "The coordinator has no memory left for this group.") }
+    }
+
+    /// Adds or updates a member, and raises the group epoch if the member's topics have changed.
+    /// - Parameter predecessor: the static member whose place it takes.
+    func enroll(
+        _ id: String, as info: ConsumerMemberInfo, replacing predecessor: LiveConsumer? = nil, in group: LiveConsumerGroup,
+        reason: String? = nil, _ decision: inout GroupDecision
+    ) -> LiveConsumer {
+        if let predecessor { table.replace(predecessor, with: id, in: group, &decision) }
+        let former = group.logged.members[id]?.info.subscription
+        let member = table.set(info, of: id, in: group, &decision)
+        if former == nil { noteRestart(of: info, in: group) }
+        if former.map({ $0 != info.subscription }) ?? !info.subscription.isEmpty {
+            let kind: RebalanceCause.Kind = former == nil ? .memberJoined : predecessor == nil ? .metadataChanged : .staticReplaced
+            table.raiseEpoch(of: group, [RebalanceCause(kind, of: group.logged(member), reason: reason)], &decision)
+        }
+        return member
+    }
+
+    // MARK: - Leaving
+
+    /// Removes members that left, expired or were evicted. The group may be empty or classic afterwards.
+    func remove(_ leavers: [(member: LiveConsumer, cause: RebalanceCause)], from group: LiveConsumerGroup, _ decision: inout GroupDecision) {
+        guard !leavers.isEmpty else { return }
+        let causes = leavers.map(\.cause)
+        table.discard(leavers.map(\.member), from: group, &decision)
+        if !group.members.isEmpty, migration.downgradeIfReady(group, after: causes, &decision) { return }
+        table.raiseEpoch(of: group, causes, &decision)
+        guard group.members.isEmpty else { return }
+        planner.clearTarget(of: group, &decision)
+        table.close(group)
+    }
+
+    /// Removes the member if one of its deadlines has passed.
+    func expiryPassed(of member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
+        let (deadline, kind) = member.expiry
+        guard deadline <= decision.now else { return table.armExpiry(of: member, in: group) }
+        let logged = group.logged(member)
+        let waited: Duration =
+            switch kind {
+            case .sessionExpired: decision.now - member.lastSeen
+            case .disconnected: decision.now - (member.absence?.since ?? member.lastSeen)
+            default: logged.info.rebalanceTimeout
+            }
+        remove([(member, RebalanceCause(kind, of: logged, milliseconds: waited.milliseconds))], from: group, &decision)
+    }
+
+    // MARK: - Closed connections
+
+    /// Shortens the wait for a member whose connection has closed. Any request from the member restores its full session.
+    /// - Parameter isGone: the client had several connections and has none left, so it is presumed dead. Any other client gets the time
+    ///   that the slowest library needs to reconnect.
+    func disconnected(_ member: LiveConsumer, in group: LiveConsumerGroup, closedAt: Instant, isGone: Bool) {
+        let limits = state.limits
+        let interval = member.pace.told ?? member.classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
+        let due = (isGone ? member.lastSeen : closedAt) + interval + limits.disconnectReturn
+        let until = max(due, closedAt + (isGone ? limits.disconnectGrace : max(limits.disconnectGrace, limits.reconnectWait)))
+        if member.absence == nil {
+            if group.absent.count > group.members.count { group.absent.removeAll { $0.absence == nil } }
+            group.absent.append(member)
+        }
+        member.absence = (closedAt, min(until, member.absence?.until ?? until))
+        table.armExpiry(of: member, in: group)
+    }
+
+    /// A disconnected member with a newcomer's client id and host is presumed to be that client before a restart, because a client that
+    /// only reconnects keeps its member id.
+    private func noteRestart(of newcomer: ConsumerMemberInfo, in group: LiveConsumerGroup) {
+        group.absent.removeAll { $0.absence == nil }
+        for member in group.absent {
+            let info = group.logged(member).info
+            guard let since = member.absence?.since, info.clientID.hasSameBytes(as: newcomer.clientID), info.clientHost == newcomer.clientHost
+            else { continue }
+            disconnected(member, in: group, closedAt: since, isGone: true)
+        }
+    }
+}

@@ -1,0 +1,71 @@
+import Environment
+
+/// What a client library does when its ConsumerGroupHeartbeat is held open for longer than the interval that it was last told.
+package enum HeartbeatHolding: Sendable {
+    /// Not known. Its heartbeats are not held, and it gets the configured interval.
+    case untested
+    /// It keeps waiting, as Java does. But Java then polls its sockets in a busy loop.
+    case waits
+    /// It closes the connection, as librdkafka does.
+    case timesOut
+}
+
+/// Chooses a member's heartbeat interval, and how long its heartbeats are held open.
+///
+/// A member learns of a change only from a response. A hold must end within the interval, and after an early response the client is silent
+/// for the rest of it. Both call for a short interval. It must also be steady, because Java logs each change and restarts its timer.
+struct HeartbeatPace {
+    /// The interval doubles as often as a shard's members double beyond this number, which bounds the shard's heartbeats per second.
+    private static let membersAtFullPace = 128
+    private static let backoffMax = 3
+    private static let backoffRemembered: Duration = .seconds(600)
+
+    private var holding = HeartbeatHolding.untested
+    /// How often the interval is doubled for a client that may have timed out, and until when.
+    private var backoff: (doublings: Int, until: Instant)?
+    /// The interval for the next response.
+    private(set) var interval = Duration.zero
+    /// The interval in the last response; nil if this coordinator has sent none.
+    private(set) var told: Duration?
+
+    /// - Parameter isReconnected: the member's last heartbeat came on another connection.
+    mutating func noteHeartbeat(
+        of holding: HeartbeatHolding, isReconnected: Bool, shardMembers: Int, _ timing: ConsumerTiming, _ limits: GroupLimits,
+        at now: Instant
+    ) {
+        self.holding = holding
+        if let until = backoff?.until, until <= now { backoff = nil }
+        if isReconnected, holding == .timesOut {
+            backoff = (min((backoff?.doublings ?? 0) + 1, Self.backoffMax), now + Self.backoffRemembered)
+        }
+        // A session must outlast several intervals, even if a group has lowered only its session timeout.
+        let configured = timing.heartbeatInterval < timing.sessionTimeout ? timing.heartbeatInterval : timing.sessionTimeout / 3
+        guard holding != .untested else { return interval = configured }
+        let crowding = Int.bitWidth - (max(0, shardMembers - 1) / Self.membersAtFullPace).leadingZeroBitCount
+        let paced = limits.heartbeatPause * (3 << min(max(crowding, backoff?.doublings ?? 0), 8))
+        interval = min(configured, paced, max(limits.heartbeatHoldMax + limits.heartbeatPause, limits.heartbeatPause * 3))
+    }
+
+    /// The interval for a response, in milliseconds.
+    mutating func tell() -> Int32 {
+        told = interval
+        return Int32(clamping: max(1, interval.milliseconds))
+    }
+
+    /// How long the heartbeat that was just noted may be held; nil if not at all.
+    /// - Parameters:
+    ///   - isJoin: Java has no interval yet when it joins, so it would be busy for the whole hold.
+    ///   - isAssigning: a worker thread is computing the target. Any client can wait a moment for its first assignment.
+    func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
+        // The client may know an interval from another coordinator, which was no shorter than this.
+        let known = min(told ?? limits.heartbeatPause * 3, interval)
+        let hold: Duration =
+            switch holding {
+            case .timesOut: known / 3 * 2
+            case .untested: isJoin && isAssigning ? known / 3 * 2 : .zero
+            case .waits: isJoin && !isAssigning ? .zero : known / 10 * 9
+            }
+        // A shorter hold is not worth a timer.
+        return min(hold, limits.heartbeatHoldMax) >= .milliseconds(20) ? min(hold, limits.heartbeatHoldMax) : nil
+    }
+}

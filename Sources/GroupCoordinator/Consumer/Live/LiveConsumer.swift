@@ -1,0 +1,141 @@
+import Coordination
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+/// The leader-only state of a member of a consumer group: its connection, its deadlines and its held heartbeat.
+final class LiveConsumer {
+    enum Held {
+        case consumer(OpenHeartbeat)
+        case classic(ParkedHeartbeat)
+    }
+
+    let id: String
+    var isStatic = false
+    /// The connection of the member's last request; nil if there was none since this node became the leader.
+    private(set) var connection: (id: ConnectionID, openedAt: Instant)?
+    private(set) var lastSeen: Instant
+    var sessionDeadline: Instant
+    /// Set while the member has to revoke partitions, or a classic member has to join or sync: until when, and the cause of its removal.
+    var rebalanceDeadline: (at: Instant, cause: RebalanceCause.Kind)?
+    /// Set when the client closes the connection: the time of the close, and when the client counts as dead.
+    var absence: (since: Instant, until: Instant)?
+    /// Whether the member has named its current assignment as owned.
+    var isAcknowledged = false
+    var pace = HeartbeatPace()
+    /// A classic member chooses its own interval. This is its last heartbeat, and the time since the one before.
+    var classicHeartbeat: (arrival: Instant, interval: Duration?)?
+    /// Set only by ``LiveConsumerGroup``, which keeps a count.
+    var held: Held?
+    let expiryTimer = TimerSlot()
+    let holdTimer = TimerSlot()
+
+    init(_ id: String, sessionDeadline: Instant, at now: Instant) {
+        self.id = id
+        self.sessionDeadline = sessionDeadline
+        lastSeen = now
+    }
+
+    /// Records a request that renews the session.
+    func touch(from client: GroupClient, session: Duration, at now: Instant) {
+        connection = (client.connection, client.connectedAt)
+        absence = nil
+        lastSeen = now
+        sessionDeadline = now + session
+    }
+
+    /// When the member is removed unless it sends a request, and why.
+    var expiry: (at: Instant, cause: RebalanceCause.Kind) {
+        var first = (at: sessionDeadline, cause: RebalanceCause.Kind.sessionExpired)
+        if let rebalanceDeadline, rebalanceDeadline.at < first.at { first = rebalanceDeadline }
+        // A static member may be restarting, which its session timeout is meant to cover.
+        if let absence, !isStatic, absence.until < first.at { first = (absence.until, .disconnected) }
+        return first
+    }
+}
+
+/// A valid ConsumerGroupHeartbeat that has no response yet.
+struct OpenHeartbeat {
+    let reply: Reply<ConsumerGroupHeartbeatResponse>
+    /// The member epoch in the request; 0 in a join.
+    let epoch: Int32
+    /// Nil if the request does not name the member's partitions.
+    var owned: Set<GroupTopicPartition>?
+    /// Whether the response carries the assignment even if that has not changed.
+    let wantsAssignment: Bool
+    /// Nil if the response may not be held.
+    var holdUntil: Instant?
+
+    var isJoin: Bool { epoch == 0 }
+}
+
+/// The leader-only state of a consumer group that has members. It is rebuilt from the image when a node becomes the leader.
+final class LiveConsumerGroup {
+    let name: String
+    var members = NameTable<LiveConsumer>()
+    /// The partitions that any member holds or is revoking. None of them may be given to another member.
+    var heldPartitions: Set<GroupTopicPartition> = []
+    /// For partitions that are not free yet, the member whose held heartbeat waits for them.
+    var waiters: [GroupTopicPartition: String] = [:]
+    /// Members that may have lost their connection and sent no request since.
+    var absent: [LiveConsumer] = []
+    /// The causes of the next target assignment.
+    var draft: RebalanceDraft?
+    var planning = TargetPlanning()
+    private(set) var heldHeartbeats = 0
+    private unowned let state: GroupShardState
+
+    init(_ name: String, state: GroupShardState) {
+        self.name = name
+        self.state = state
+    }
+
+    /// The group in the pending image. Do not keep it across a record, whose replay would then copy all members.
+    var logged: ConsumerMembership {
+        guard let logged = state.membership(of: name)?.consumer else { violated("a live consumer group must be in the image") }
+        return logged
+    }
+
+    func logged(_ member: LiveConsumer) -> ConsumerMember {
+        guard let logged = logged.members[member.id] else { violated("a live member of a consumer group must be in the image") }
+        return logged
+    }
+
+    func member(instance: String) -> LiveConsumer? { logged.index.instances[instance].flatMap { members[$0] } }
+
+    /// Checks that the member id and the instance id name a member.
+    func find(_ id: String, instance: String?) throws(MemberRefusal) -> LiveConsumer {
+        guard let member = instance.map({ self.member(instance: $0) }) ?? members[id] else {
+            throw MemberRefusal(.unknownMemberId, "The group has no such member.")
+        }
+        guard member.id.hasSameBytes(as: id) else { throw MemberRefusal(.fencedInstanceId, "Another member has this instance id.") }
+        return member
+    }
+
+    func hold(_ heartbeat: LiveConsumer.Held, of member: LiveConsumer) {
+        invariant(member.held == nil, "a member has at most one held heartbeat")
+        member.held = heartbeat
+        heldHeartbeats += 1
+    }
+
+    func takeHeartbeat(of member: LiveConsumer) -> LiveConsumer.Held? {
+        guard let held = member.held else { return nil }
+        member.held = nil
+        heldHeartbeats -= 1
+        return held
+    }
+
+    /// The group's own record comes first, because this node's metadata may lag. Nil if the topic was deleted.
+    func name(ofTopic id: KafkaUUID) -> String? { logged.topics[id]?.name ?? state.catalog.name(ofTopic: id) }
+}
+
+/// Why a request to a consumer group is rejected.
+struct MemberRefusal: Error {
+    let code: ErrorCode
+    let message: String
+
+    init(_ code: ErrorCode, _ message: String) {
+        self.code = code
+        self.message = message
+    }
+}

@@ -1,0 +1,48 @@
+import Coordination
+import Environment
+
+/// The consumer groups (KIP-848) of one shard, whose partitions the coordinator assigns. It connects the parts, and passes leadership and
+/// time on to them.
+package final class ServerAssignedGroups {
+    package let heartbeats: ConsumerHeartbeats
+    package let planner: TargetPlanner
+    let table: ConsumerGroupTable
+    let roster: ConsumerRoster
+    let bridge: ClassicMemberBridge
+    let reporter: ConsumerReporter
+
+    init(table: ConsumerGroupTable, classic: ClassicProtocol, memberships: Memberships) {
+        let state = table.state
+        let planner = TargetPlanner(state: state, table: table)
+        let migration = GroupMigration(state: state, table: table, classic: classic)
+        let roster = ConsumerRoster(state: state, table: table, planner: planner, migration: migration)
+        self.table = table
+        self.planner = planner
+        self.roster = roster
+        heartbeats = ConsumerHeartbeats(roster: roster, memberships: memberships)
+        bridge = ClassicMemberBridge(roster: roster, classic: classic)
+        reporter = ConsumerReporter(state: state, table: table)
+    }
+
+    func lead(at now: Instant, afterSilence: Bool) {
+        table.adoptMembers(at: now, afterSilence: afterSilence)
+        planner.lead(at: now)
+    }
+
+    /// Handles the timers that are due, up to `GroupLimits.deadlinesPerTurn`.
+    func timePassed(_ decision: inout GroupDecision) {
+        for _ in 0..<table.state.limits.deadlinesPerTurn {
+            switch table.timers.due(at: decision.now) {
+            case .expiry(let group, let member): roster.expiryPassed(of: member, in: group, &decision)
+            case .target(let group): planner.refresh(group, &decision)
+            case .hold(let group, let member):
+                switch group.takeHeartbeat(of: member) {
+                case .consumer(let open): heartbeats.resume(open, of: member, in: group, &decision)
+                case .classic(let parked): bridge.resume(parked, of: member, in: group, &decision)
+                case nil: break
+                }
+            case nil: return
+            }
+        }
+    }
+}

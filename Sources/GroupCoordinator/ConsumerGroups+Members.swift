@@ -1,0 +1,71 @@
+package import Coordination
+package import Environment
+package import KafkaMessages
+import KafkaProtocol
+
+// The classic requests, and events on connections, go to whichever protocol has the group's members. `ClassicProtocol` documents them.
+extension ConsumerGroups {
+    package func join(
+        _ request: JoinGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<JoinGroupResponse>,
+        _ decision: inout GroupDecision
+    ) {
+        if let group = consumer.table.live[request.groupId] {
+            let response = consumer.bridge.join(request, version: version, to: group, from: client, &decision)
+            return decision.answer(reply, response)
+        }
+        if state.membership(of: request.groupId)?.consumer != nil {
+            if let code = classic.admission.refusal(of: request) ?? (request.memberId.isEmpty ? nil : .unknownMemberId) {
+                return decision.answer(reply, .failed(code, member: request.memberId))
+            }
+            consumer.roster.migration.reopenAsClassic(request.groupId, &decision)
+        }
+        classic.join(request, version: version, from: client, reply: reply, &decision)
+    }
+
+    package func sync(
+        _ request: SyncGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<SyncGroupResponse>,
+        _ decision: inout GroupDecision
+    ) {
+        guard let group = consumer.table.live[request.groupId] else {
+            return classic.sync(request, version: version, from: client, reply: reply, &decision)
+        }
+        let response = consumer.bridge.sync(request, version: version, in: group, from: client, &decision)
+        decision.answer(reply, response)
+    }
+
+    package func heartbeat(
+        _ request: HeartbeatRequest, from client: GroupClient, holdFor: Duration?, reply: @escaping Reply<HeartbeatResponse>,
+        _ decision: inout GroupDecision
+    ) {
+        guard let group = consumer.table.live[request.groupId] else {
+            return classic.heartbeat(request, from: client, holdFor: holdFor, reply: reply, &decision)
+        }
+        consumer.bridge.heartbeat(request, in: group, from: client, holdFor: holdFor, reply: reply, &decision)
+    }
+
+    package func leave(
+        _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
+        _ decision: inout GroupDecision
+    ) {
+        guard let group = consumer.table.live[request.groupId] else {
+            return classic.leave(request, version: version, from: client, reply: reply, &decision)
+        }
+        let response = consumer.bridge.leave(request, version: version, from: group, client: client, &decision)
+        decision.answer(reply, response)
+    }
+
+    package func releaseHeartbeat(of member: String, in name: String, _ decision: inout GroupDecision) {
+        guard let group = consumer.table.live[name] else { return classic.releaseHeartbeat(of: member, in: name, &decision) }
+        if let member = group.members[member] { consumer.heartbeats.release(member, in: group, &decision) }
+    }
+
+    package func disconnected(
+        _ connection: ConnectionID, member: String, of name: String, closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
+    ) {
+        guard let group = consumer.table.live[name] else {
+            return classic.liveness.disconnected(connection, member: member, of: name, closedAt: closedAt, isGone: isGone, &decision)
+        }
+        guard let member = group.members[member], member.connection?.id == connection else { return }
+        consumer.roster.disconnected(member, in: group, closedAt: closedAt, isGone: isGone)
+    }
+}
