@@ -1,5 +1,5 @@
 import Coordination
-import Environment
+package import Environment
 import KafkaProtocol
 
 /// Where a group's next target assignment stands.
