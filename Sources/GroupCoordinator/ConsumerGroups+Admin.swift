@@ -63,7 +63,9 @@ extension ConsumerGroups {
     }
 
     /// One group of DeleteGroups. Only a group without members is deleted, together with its offsets.
-    package func delete(_ group: String, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision) {
+    package func delete(
+        _ group: String, from client: GroupClient? = nil, reply: @escaping Reply<ErrorCode>, _ decision: inout GroupDecision
+    ) {
         let isLogged = state.image.groups[group] != nil
         var isKnown = isLogged
         switch state.membership(of: group) {
@@ -74,7 +76,10 @@ extension ConsumerGroups {
             isKnown = true
         case .consumer: guard consumer.table.live[group] == nil else { return decision.answer(reply, .nonEmptyGroup) }
         }
-        if isLogged { state.log(.deleted, of: group, in: &decision) }
+        if isLogged {
+            offsets.history.noteDeletion(of: group, by: client, &decision)
+            state.log(.deleted, of: group, in: &decision)
+        }
         decision.answer(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
     }
 
