@@ -15,15 +15,11 @@ extension GroupRecord {
         case transactionEnded = 9
         case latestPendingOffsets = 10
         case consumer = 11
-    }
-
-    /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order, and groups of the consumer protocol.
         case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order, and the offset history.
+    /// Version 3 added their write order, groups of the consumer protocol, and the offset history.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     package func encode(into writer: inout EntryWriter) {

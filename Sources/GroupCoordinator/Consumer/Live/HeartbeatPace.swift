@@ -35,6 +35,8 @@ struct HeartbeatPace {
     ) {
         self.holding = holding
         if let until = backoff?.until, until <= now { backoff = nil }
+        // The last response may have been lost.
+        if isReconnected { told = nil }
         if isReconnected, holding == .timesOut {
             backoff = (min((backoff?.doublings ?? 0) + 1, Self.backoffMax), now + Self.backoffRemembered)
         }
