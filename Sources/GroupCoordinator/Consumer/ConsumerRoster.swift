@@ -65,7 +65,8 @@ struct ConsumerRoster {
     // MARK: - Leaving
 
     /// Removes members that left, expired or were evicted. The group may be empty or classic afterwards.
-    func remove(_ leavers: [(member: LiveConsumer, cause: RebalanceCause)], from group: LiveConsumerGroup, _ decision: inout GroupDecision) {
+    func remove(_ leavers: [(member: LiveConsumer, cause: RebalanceCause)], from group: LiveConsumerGroup, _ decision: inout GroupDecision)
+    {
         guard !leavers.isEmpty else { return }
         let causes = leavers.map(\.cause)
         table.discard(leavers.map(\.member), from: group, &decision)
@@ -114,7 +115,8 @@ struct ConsumerRoster {
         group.absent.removeAll { $0.absence == nil }
         for member in group.absent {
             let info = group.logged(member).info
-            guard let since = member.absence?.since, info.clientID.hasSameBytes(as: newcomer.clientID), info.clientHost == newcomer.clientHost
+            guard let since = member.absence?.since, info.clientID.hasSameBytes(as: newcomer.clientID),
+                info.clientHost == newcomer.clientHost
             else { continue }
             disconnected(member, in: group, closedAt: since, isGone: true)
         }

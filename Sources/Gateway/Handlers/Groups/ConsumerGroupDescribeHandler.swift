@@ -69,7 +69,8 @@ extension ConsumerGroupDescribeResponse.DescribedGroup {
         var bytes = groupId.utf8.count + 64
         for member in members {
             bytes += 64 + member.memberId.utf8.count + member.clientId.utf8.count + member.clientHost.utf8.count
-            bytes += (member.instanceId?.utf8.count ?? 0) + (member.rackId?.utf8.count ?? 0) + (member.subscribedTopicRegex?.utf8.count ?? 0)
+            bytes +=
+                (member.instanceId?.utf8.count ?? 0) + (member.rackId?.utf8.count ?? 0) + (member.subscribedTopicRegex?.utf8.count ?? 0)
             for name in member.subscribedTopicNames { bytes += 2 + name.utf8.count }
             for topic in member.assignment.topicPartitions + member.targetAssignment.topicPartitions {
                 bytes += 20 + topic.topicName.utf8.count + 4 * topic.partitions.count

@@ -48,7 +48,8 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
         // Responses are sent in order, so hold it only if no other request is in flight.
         let mayHold = request.connection.requestsInFlight == 1
         if mayHold {
-            request.groupSession.held = GroupSession.Held(slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
+            request.groupSession.held = GroupSession.Held(
+                slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
         }
         // A retry is not held. A later request may have sent its release already.
         let again: GroupOperation<Response> = { groups, reply, decision in

@@ -62,7 +62,8 @@ package struct AssignmentJob: Equatable, Sendable {
             let address = String(member.info.clientHost.dropFirst())
             allowed[pattern] = catalog.describable(matching, by: pattern.principal.text, at: address).map { Name($0) }
         }
-        return Dictionary(uniqueKeysWithValues: membership.index.subscriptions.keys.map { ($0, $0.names + ($0.pattern.flatMap { allowed[$0] } ?? [])) })
+        return Dictionary(
+            uniqueKeysWithValues: membership.index.subscriptions.keys.map { ($0, $0.names + ($0.pattern.flatMap { allowed[$0] } ?? [])) })
     }
 
     /// For each pattern, the member with the lowest id. ACLs that depend on the host are checked against its address.

@@ -117,7 +117,9 @@ package final class TargetPlanner {
     /// Gives a group that has lost its last member an empty target, so that its assignment epoch does not stay behind (KAFKA-20442).
     func clearTarget(of group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         let version = max(group.logged.metadataVersion, state.catalog.version)
-        log(ConsumerChange.Target(epoch: group.logged.epoch, assignor: "", metadataVersion: version, topics: [], members: []), of: group, &decision)
+        log(
+            ConsumerChange.Target(epoch: group.logged.epoch, assignor: "", metadataVersion: version, topics: [], members: []), of: group,
+            &decision)
     }
 
     private func log(_ target: ConsumerChange.Target, of group: LiveConsumerGroup, _ decision: inout GroupDecision) {

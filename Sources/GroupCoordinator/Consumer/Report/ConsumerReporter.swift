@@ -42,7 +42,9 @@ struct ConsumerReporter {
 
     /// The group in the form of DescribeGroups, with its rebalance history, for `martlet groups explain`. A target that is still to be
     /// computed comes last and has no generation. The last entry lists the members that have yet to revoke.
-    func describeExplained(_ name: String, _ logged: ConsumerMembership, at decision: GroupDecision) -> DescribeGroupsResponse.DescribedGroup {
+    func describeExplained(_ name: String, _ logged: ConsumerMembership, at decision: GroupDecision)
+        -> DescribeGroupsResponse.DescribedGroup
+    {
         var description = DescribeGroupsResponse.DescribedGroup()
         (description.groupId, description.groupState, description.generation) = (name, logged.state.rawValue, logged.epoch)
         (description.protocolType, description.protocolData) = (ConsumerProtocolBytes.protocolType, assignorName(of: logged))
@@ -91,7 +93,8 @@ struct ConsumerReporter {
                 sessionTimeoutMs: Int32(clamping: table.sessionTimeout(of: member.info, in: group).milliseconds),
                 rebalanceTimeoutMs: member.info.rebalanceTimeoutMilliseconds,
                 heartbeatMs: (live.pace.told ?? live.classicHeartbeat?.interval)?.milliseconds,
-                disconnectedMs: live.absence.map { (now - $0.since).milliseconds }, assignment: byName(member.progress.holdings.map(\.item)),
+                disconnectedMs: live.absence.map { (now - $0.since).milliseconds },
+                assignment: byName(member.progress.holdings.map(\.item)),
                 epoch: member.isAway ? HeartbeatContents.awayEpoch : member.progress.epoch, target: byName(member.target))
         }
         return inspection
@@ -102,7 +105,9 @@ struct ConsumerReporter {
     }
 
     /// Leaves out deleted topics, which have no name any more.
-    private func named(_ partitions: [GroupTopicPartition], in logged: ConsumerMembership) -> [ConsumerGroupDescribeResponse.TopicPartitions] {
+    private func named(_ partitions: [GroupTopicPartition], in logged: ConsumerMembership) -> [ConsumerGroupDescribeResponse
+        .TopicPartitions]
+    {
         partitions.byTopic.compactMap { run in
             guard let name = logged.topics[run.topic]?.name ?? state.catalog.name(ofTopic: run.topic) else { return nil }
             return .with { ($0.topicId, $0.topicName, $0.partitions) = (run.topic, name, run.partitions) }

@@ -167,7 +167,8 @@ struct ClassicMemberBridge {
             let holder = identity.groupInstanceId.flatMap { group.member(instance: $0) }
             let member: LiveConsumer
             do throws(MemberRefusal) {
-                member = try group.find(identity.memberId.isEmpty ? holder?.id ?? "" : identity.memberId, instance: identity.groupInstanceId)
+                member = try group.find(
+                    identity.memberId.isEmpty ? holder?.id ?? "" : identity.memberId, instance: identity.groupInstanceId)
             } catch {
                 return error.code
             }
