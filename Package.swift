@@ -121,7 +121,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "PeerCalls", "CPCRE2", logging, bytes, deque,
+                "RecordLog", "PeerCalls", "CPCRE2", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
@@ -150,7 +150,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
             ]),
         module(
             "AdminAPI",
@@ -277,7 +277,7 @@ let package = Package(
             "SimulatorTests",
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
+                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
             ]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes]),
         tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),

@@ -35,6 +35,7 @@ package final class NodeCore: CoreBody {
         let features = PartitionFeatures()
         let leftovers = LeftoverCleaner(context, at: now)
         let archive = ArchiveUploader(context, features: features)
+        let store = node.gateway.archive.store
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(node) : nil
         let heartbeats = isHome ? PeerHeartbeats(context) : nil
@@ -77,8 +78,10 @@ package final class NodeCore: CoreBody {
             LogRetention(context, features: features, at: now),
             LogCompactor(context, at: now),
             selfRepair,
+            isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
+            isHome ? store.map { ClusterArchiver(context, store: $0) } : nil,
             archive,
-            OffsetExporter(context),
+            store.map { OffsetExporter(context, store: $0) },
             publisher,
             MemoryReporter(context),
             isHome ? FirstUserLog(node) : nil,

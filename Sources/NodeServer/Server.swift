@@ -49,7 +49,8 @@ package struct Server {
         let disk = try PosixDisk(directory: options.dataDirectory)
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
         let store = options.archive?.openStore(clock: MachineClock())
-        let environment = MachineEnvironment(disk: disk, cores: cores, logger: logger, archive: store)
+        let environment = MachineEnvironment(
+            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax)
         if let store { Self.visit(store, environment) }
         let adminTLS = try options.admin.tls.map {
             try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
@@ -121,9 +122,15 @@ package struct Server {
         admin.stops()
         await console?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
+        var flush = FinalFlush(node, logger: logger)
+        await flush.flushCluster()
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await listeners.close()
-        await stop(node, cores: cores)
+        await drain(cores)
+        await flush.flushNode()
+        await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
+            node.checkpointAll { done.resume() }
+        }
         probes?.cancel()
         try await entry.mesh?.stop()
         try await admin.close()
@@ -225,7 +232,7 @@ package struct Server {
     /// How long clients have to read their last responses.
     private static let drainTime: Duration = .seconds(5)
 
-    private func stop(_ node: Node, cores: EventLoopCores) async {
+    private func drain(_ cores: EventLoopCores) async {
         let deadline = ContinuousClock.now + Self.drainTime
         for core in 0..<cores.coreCount { await onCore(core, of: cores) { $0.gateway.drain() } }
         var open = await connectionCount(cores)
@@ -234,9 +241,6 @@ package struct Server {
             open = await connectionCount(cores)
         }
         if open > 0 { logger.warning("closing \(open) connections that did not read their last responses in time") }
-        await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
-            node.checkpointAll { done.resume() }
-        }
     }
 
     private func onCore<Value: Sendable>(_ core: Int, of cores: EventLoopCores, _ body: @escaping @Sendable (NodeCore) -> Value) async

@@ -160,6 +160,7 @@ extension SimulatedWorld {
         try verifyGroups()
         for client in clients { try client.verify(self) }
         try verifyLeftovers()
+        try ManifestCheck.run(in: self)
         try verifyOffsetFiles()
         try verifyPublished()
         try verifyRestore()

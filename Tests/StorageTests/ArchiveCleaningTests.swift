@@ -76,11 +76,10 @@ struct ArchiveCleaningTests {
             }
         }
 
-        func tidy(share: Double) {
-            let failure = PartitionArchiver.removeObjects(of: place, from: store, toTheEnd: true) {
-                archive.isVoid($0, logStart: 0, seenBy: epoch) && random.chance(share)
-            }
-            #expect(failure == nil)
+        func tidy(share: Double) throws {
+            let objects = try store.names(place.prefix).compactMap(place.parts(of:))
+            let void = objects.filter { archive.isVoid($0, logStart: 0, seenBy: epoch) && random.chance(share) }
+            try store.removeAll(void.map { place.name(of: $0) })
         }
 
         /// A new cluster has the last committed value of each key.
@@ -109,12 +108,12 @@ struct ArchiveCleaningTests {
         for _ in 0..<15 {
             for _ in 0..<2 { try life.write(keys: 20, records: 2) }
             try life.clean(deposed: 0.2)
-            life.tidy(share: 0.5)
+            try life.tidy(share: 0.5)
             _ = try life.restore()
         }
         // Records go, then the time of their markers begins, then those go.
         for _ in 0..<3 { try life.clean(deposed: 0) }
-        life.tidy(share: 1)
+        try life.tidy(share: 1)
         #expect(try life.restore() == life.truth.count)
         #expect(try life.store.names("") == life.archive.segments.map(life.place.name(of:)))
     }

@@ -151,6 +151,9 @@ extension Metric {
     static let archiveWaiting = Metric(
         .gauge, "martlet_archive_waiting_bytes", "topic",
         help: "Approximate bytes that are not archived yet. This much would be lost if all nodes lost their disks.")
+    static let archiveOldestWaiting = Metric(
+        .gauge, "martlet_archive_oldest_waiting_seconds", "topic",
+        help: "The age of the oldest record that is not archived yet, counted from when this node got it or started. 0 if there is none.")
     static let archiveFailing = Metric(
         .gauge, "martlet_archive_failing_partitions", "topic",
         help: "Partitions that this node leads whose last upload to the archive failed. The log gives the reason.")
@@ -161,7 +164,7 @@ extension Metric {
 
     static let topics = [
         topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, archiveBytes,
-        archiveWaiting, archiveFailing, unpublished, segments,
+        archiveWaiting, archiveOldestWaiting, archiveFailing, unpublished, segments,
     ]
 
     // MARK: Replication

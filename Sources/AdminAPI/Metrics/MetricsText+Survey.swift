@@ -183,6 +183,8 @@ extension MetricsText {
         for topic in topics { add(topic.led.reduce(0) { $0 + $1.bytes }, topic.name) }
         begin(.archiveWaiting)
         for topic in topics { add(topic.led.reduce(0) { $0 + $1.waitingBytes }, topic.name) }
+        begin(.archiveOldestWaiting)
+        for topic in topics { add(topic.led.map(\.oldestWaiting.components.seconds).max() ?? 0, topic.name) }
         begin(.archiveFailing)
         for topic in topics { add(topic.led.count { $0.trouble != nil }, topic.name) }
     }

@@ -11,6 +11,7 @@ import Quotas
 /// - v1: brokers or controllers (KIP-919). Every Martlet node is both, and has only broker endpoints.
 /// - v2: on request, also fenced brokers (KIP-1073): nodes that have long been unresponsive, or that serve no client.
 /// - On request: this node's own status (`IncludeNode`, a Martlet extension).
+/// - On request: begins or continues a flush of the archive (`ArchiveFlushId`, a Martlet extension).
 struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
 
@@ -21,6 +22,9 @@ struct DescribeClusterHandler: RequestHandler {
     static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
         // Any client may see the nodes' addresses, but a node's status requires Describe on the cluster.
         if message.includeNode, !access.allowsOnCluster(.describe) { message.includeNode = false }
+        guard message.archiveFlushId == 0 || access.allowsOnCluster(.alter) else {
+            return .refused(DescribeClusterResponse.with { $0.errorCode = .clusterAuthorizationFailed })
+        }
         return .served
     }
 
@@ -47,7 +51,20 @@ struct DescribeClusterHandler: RequestHandler {
             response.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
         }
         if message.includeNode { Self.describe(shared, cluster.metadata, in: &response) }
+        if message.archiveFlushId != 0 { flushArchive(message.archiveFlushId, in: &response) }
         request.respond(response)
+    }
+
+    /// Lists every archived topic, so that the client can tell which partitions no node has flushed.
+    private func flushArchive(_ id: Int64, in response: inout DescribeClusterResponse) {
+        let (progress, image) = (shared.archive.flushes.request(id), cluster.metadata)
+        let flushed = Set(progress.flushed)
+        response.archiveFlushWaiting = Int32(clamping: progress.waiting + progress.failing)
+        for topic in image.topics.values.filter(\.writesToArchive).sorted(by: { $0.name < $1.name }) {
+            let partitions = topic.partitions.indices.filter { flushed.contains(topic.partitions[$0].group) }.map { Int32($0) }
+            response.archiveFlushed.append(
+                .with { ($0.topic, $0.partitionCount, $0.partitions) = (topic.name, Int32(topic.partitions.count), partitions) })
+        }
     }
 
     /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch

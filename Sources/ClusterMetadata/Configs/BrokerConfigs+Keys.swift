@@ -162,6 +162,17 @@ extension BrokerConfigs {
         "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
         "How often to check for segments that exceed retention. The check runs every ten seconds while the disk is nearly full.")
 
+    // MARK: Tiered storage
+
+    package static let archiveID = key(
+        "archive.id", .string, "", .any, .ofCluster, isToldOnlyWhenSet: true,
+        "The id of the archive that the cluster owns. The controller sets it. A node whose prefix holds another archive, or none, writes nothing there. Delete it to begin a new archive."
+    )
+    package static let archiveUsersEnable = key(
+        "archive.users.enable", .boolean, "true", .any, .dynamic, isToldOnlyWhenSet: true,
+        "Whether the archive's manifest has the users' SCRAM credentials, so that a restore can recreate them. They are salted hashes, but whoever can read them can test guesses of the passwords."
+    )
+
     // MARK: Topic defaults in coarser units
 
     package static let logRetentionHours = start(

@@ -1,4 +1,6 @@
+import Environment
 package import KafkaMessages
+package import RecordLog
 package import Storage
 import Synchronization
 
@@ -8,7 +10,29 @@ package final class ArchiveStanding: Sendable {
 
     private let cores = Mutex<[Int: Reports]>([:])
 
-    init() {}
+    private let currentObstacle = Mutex<String?>(nil)
+    private let troublesByKey = Mutex<[String: String]>([:])
+    /// nil if the node has no archive.
+    package let store: OwnedArchive?
+    package let flushes: ArchiveFlushes
+
+    init(_ environment: any NodeEnvironment, limits: ArchiveLimits, mutant: Mutant?) {
+        store = environment.archive.map { OwnedArchive($0, clock: environment.clock, checkAgeMax: limits.ownerCheckAgeMax, mutant: mutant) }
+        flushes = ArchiveFlushes(environment)
+    }
+
+    /// Why the node can write nothing to the archive; nil if it can, or is still finding out.
+    package var obstacle: String? { currentObstacle.withLock { $0 } }
+
+    package func note(obstacle: String?) { currentObstacle.withLock { $0 = obstacle } }
+
+    /// nil if the node has no archive.
+    package var access: ArchiveAccess? { store.map { ArchiveAccess($0, obstacle: obstacle) } }
+
+    /// Replaces the failure of a job that belongs to no partition. nil clears it.
+    package func note(trouble: String?, of key: String) { troublesByKey.withLock { $0[key] = trouble } }
+
+    var troubles: [String] { troublesByKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
 
     /// Replaces the core's previous report, which drops the partitions whose leadership has moved.
     package func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }

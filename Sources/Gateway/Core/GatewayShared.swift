@@ -22,7 +22,7 @@ package final class GatewayShared: Sendable {
     package let staticConfigs: [String: String]
     package let certificates = NodeCertificates()
     package let compaction = CompactionTroubles()
-    package let archive = ArchiveStanding()
+    package let archive: ArchiveStanding
     package let health: NodeHealth
     package let memory: RecordMemory
     package let inboxes: [Inbox<GatewayCore>]
@@ -70,6 +70,7 @@ package final class GatewayShared: Sendable {
         self.quotas = QuotaMeter(saved: Self.quotaWindow(staticConfigs))
         self.refusals = Refusals(isTrial: authorization?.isTrial ?? false)
         self.health = health
+        self.archive = ArchiveStanding(environment, limits: limits.archive, mutant: mutant)
         self.mutant = mutant
         self.memory = RecordMemory(limits)
         self.validationWorkers = FairWorkers(environment.validationLanes)

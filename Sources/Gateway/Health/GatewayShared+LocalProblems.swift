@@ -19,6 +19,9 @@ extension GatewayShared {
     package func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeReport.Problem] {
         let findings = health.findings
         var problems = notedProblems
+        problems += archive.troubles.map {
+            .init(.notArchived, $0, remedy: "check the node's archive settings, and that the store accepts uploads and deletions")
+        }
         if let warning = security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
         if let diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
             let reserve = roundedSize(limits.journal.freeBytesReserve)

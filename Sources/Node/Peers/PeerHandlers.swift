@@ -35,6 +35,7 @@ struct PeerHandlers: Sendable {
         table.add(LaggingReplicasReport.self, "the replica status report") { noteLaggingReplicas($0, from: $1) }
         table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
+        table.add(ArchiveFlushCall.self) { flushArchive($0, respond: $2) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
@@ -102,6 +103,10 @@ struct PeerHandlers: Sendable {
 
     private func noteDisk(_ report: DiskReport, from peer: NodeID) {
         home.post { $0.diskWatch?.receive(report, from: peer) }
+    }
+
+    private func flushArchive(_ call: ArchiveFlushCall, respond: @escaping Respond<ArchiveFlushCall>) {
+        home.post { respond(Int32(clamping: $0.context.node.gateway.archive.flushes.request(call.id).waiting)) }
     }
 
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {

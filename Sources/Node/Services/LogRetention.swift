@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import Storage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
@@ -35,11 +36,15 @@ final class LogRetention: CoreService {
         let wall = context.environment.clock.wallTime
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
+        // A follower stops above the reserve, as soon as the leader's next entries do not fit.
+        let reserve = context.node.configuration.limits.journal.freeBytesReserve
+        let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.diskRoomBytes ?? .max < reserve / 2
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         features.usesPublishing = false
         for partition in context.engine.all {
             if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
+            if isNearlyFull { partition.retention.dropArchivedCopies(at: wall) }
             if isRound { partition.producers.expire(silentFor: expiration) }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }

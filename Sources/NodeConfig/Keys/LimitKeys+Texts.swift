@@ -15,8 +15,14 @@ extension LimitKeys {
         The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines \
         are lost.
         """,
+        "limits.archive.merge-objects-min": """
+        Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
+        """,
         "limits.archive.object-bytes-max": """
         Maximum bytes of records in one object. A larger record batch gets its own object.
+        """,
+        "limits.archive.stop-flush-max-ms": """
+        How long a stopping node waits for the upload of records that are not archived yet. It then stops anyway.
         """,
         "limits.archive.uploads-max": """
         Concurrent uploads per core.

@@ -30,6 +30,8 @@ package enum LimitKeys {
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
+        "limits.archive.merge-objects-min": .count(\.archive.mergeObjectsMin),
+        "limits.archive.stop-flush-max-ms": .duration(\.archive.stopFlushMax),
         "limits.archive.uploads-max": .count(\.archive.uploadsMax),
         "limits.archive.copies-bytes-max": .bytes64(\.archive.copiesBytesMax),
         "limits.snapshots.bytes-per-second": .bytes(\.snapshots.bytesPerSecond),

@@ -19,17 +19,19 @@ package final class MachineEnvironment: NodeEnvironment {
     package let archive: (any ObjectStore)?
     package let archivingLane: any Lane
     package let retrievalLane: any Lane
+    private static let archivingThreadsMax = 256
     private let logger: Logger
     private let seed: UInt64?
     private let generators = Atomic<UInt64>(0)
     private let stop: @Sendable (String) -> Void
 
     /// - Parameters:
+    ///   - uploadsPerCore: how many jobs each core runs on the archive at a time.
     ///   - seed: the seed of all random choices; nil to use the system's randomness.
     ///   - stop: ends the process after a crash was logged. A test can replace it.
     package init(
         disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
-        archive: (any ObjectStore)? = nil, seed: UInt64? = nil,
+        archive: (any ObjectStore)? = nil, uploadsPerCore: Int = ArchiveLimits().uploadsMax, seed: UInt64? = nil,
         stop: @escaping @Sendable (String) -> Void = MachineEnvironment.exit
     ) {
         self.disk = disk
@@ -48,7 +50,9 @@ package final class MachineEnvironment: NodeEnvironment {
         assignmentLane = ThreadLane(name: "assignments")
         self.archive = archive
         // These threads mostly wait for the object store.
-        archivingLane = archive == nil ? backgroundLane : ParallelLane(name: "archive", threads: 4)
+        // Besides its uploads, each core exports offsets, and the node has a few jobs of its own.
+        let archiving = min(Self.archivingThreadsMax, cores.coreCount * (min(uploadsPerCore, Self.archivingThreadsMax) + 1) + 4)
+        archivingLane = archive == nil ? backgroundLane : BalancedLane(name: "archive", threads: archiving)
         retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
 
@@ -100,5 +104,29 @@ package final class ParallelLane: Lane {
 
     package func run(_ job: @escaping @Sendable () -> Void) {
         lanes[(next.wrappingAdd(1, ordering: .relaxed).oldValue & .max) % lanes.count].run(job)
+    }
+}
+
+/// A pool of worker threads that gives each job to the thread with the fewest. It suits jobs that may wait for a minute.
+package final class BalancedLane: Lane {
+    private let lanes: [ThreadLane]
+    /// The unfinished jobs of each thread.
+    private let loads: Mutex<[Int]>
+
+    package init(name: String, threads: Int) {
+        lanes = (0..<threads).map { ThreadLane(name: "\(name)-\($0)") }
+        loads = Mutex(Array(repeating: 0, count: threads))
+    }
+
+    package func run(_ job: @escaping @Sendable () -> Void) {
+        let thread = loads.withLock { loads -> Int in
+            let thread = loads.min().flatMap { loads.firstIndex(of: $0) } ?? 0
+            loads[thread] += 1
+            return thread
+        }
+        lanes[thread].run {
+            job()
+            self.loads.withLock { $0[thread] -= 1 }
+        }
     }
 }

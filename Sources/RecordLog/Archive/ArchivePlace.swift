@@ -10,7 +10,10 @@ package struct ArchivePlace: Hashable, Sendable {
     }
 
     /// The common prefix of the partition's object names.
-    package var prefix: String { "topics/\(topic)/\(topicID)/\(partition)/" }
+    package var prefix: String { "\(Self.prefix(ofTopic: topic, id: topicID))\(partition)/" }
+
+    /// The common prefix of a topic's object names.
+    package static func prefix(ofTopic name: String, id: String) -> String { "topics/\(name)/\(id)/" }
 
     /// For example `topics/orders/p1qBoWVMTOCM44HjcSaqsg/0/00000000000000000042-00000000000000000099-0000000003.log`.
     ///
@@ -47,6 +50,10 @@ package struct ArchivedName: Hashable, Sendable {
     package var endOffset: Int64
     package var epoch: Int32
     package var generation: UInt32
+
+    package init(baseOffset: Int64, endOffset: Int64, epoch: Int32, generation: UInt32) {
+        (self.baseOffset, self.endOffset, self.epoch, self.generation) = (baseOffset, endOffset, epoch, generation)
+    }
 
     /// Selects the objects that form the partition's log, in offset order. The store may also hold objects that a deposed leader uploaded
     /// but never logged, objects of deleted records, and objects that compaction has replaced.
@@ -102,7 +109,7 @@ package struct ArchivedSegment: Hashable, Sendable {
     /// The epoch of the leader that uploaded the object.
     package var epoch: Int32
     /// Distinguishes objects of a compacted log, where the same offset range can hold different records over time. The leader increments it
-    /// for each object that it creates. 0 if the log is not compacted.
+    /// for each object that it creates. 0 if the log is not compacted, unless the object merges smaller ones.
     package var generation: UInt32
 
     package init(baseOffset: Int64, endOffset: Int64, size: Int64, maxTimestamp: Int64, epoch: Int32, generation: UInt32 = 0) {

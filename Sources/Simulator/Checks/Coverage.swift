@@ -27,6 +27,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case recordsInArchiveAlone
     /// A compaction of archived records completed.
     case archiveCompacted
+    /// Small objects in the archive were merged into one.
+    case archiveMerged
     /// A new cluster restored records from the archive of a lost cluster.
     case recordsRestored
     /// Committed offsets were copied to the archive.

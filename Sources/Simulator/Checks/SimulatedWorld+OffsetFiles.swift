@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import GroupCoordinator
 import NIOCore
@@ -19,9 +20,11 @@ extension SimulatedWorld {
     /// The expected offset files, by name.
     private var offsetFiles: [String: ByteBuffer] {
         var files: [String: ByteBuffer] = [:]
+        let topics = HealthTruth.newestImage(in: self).topics
         for node in nodes {
             for shard in (node.alive?.cores ?? []).flatMap({ $0.gateway.coordinators.all }) where shard.isLeading {
-                for (name, group) in shard.image.groups.inOrder where !group.offsets.isEmpty {
+                for (name, group) in shard.image.groups.inOrder
+                where group.offsets.topics.contains(where: { topics[$0.name]?.writesToArchive == true }) {
                     let file = OffsetFile(group: name, offsets: group.offsets)
                     files[file.name] = file.content
                 }
@@ -33,17 +36,11 @@ extension SimulatedWorld {
     private func wrongOffsetFile(_ archive: SimulatedStore, _ before: [String: ByteBuffer]) -> String? {
         let wanted = offsetFiles
         if !wanted.isEmpty { saw(.offsetsCopied) }
-        do throws(ObjectStoreError) {
-            let names = try archive.names(OffsetFile.prefix)
-            for (name, content) in wanted.sorted(by: { $0.key < $1.key }) {
-                guard names.contains(name) || before[name] == nil else { return "the archive has no \(name)" }
-                if before[name] == content, try archive.read(name) != content {
-                    return "\(name) in the archive has other offsets than its group"
-                }
-            }
-            return nil
-        } catch {
-            return "the archive of a calm world fails: \(error)"
+        let objects = archive.objects
+        for (name, content) in wanted.sorted(by: { $0.key < $1.key }) {
+            guard objects[name] != nil || before[name] == nil else { return "the archive has no \(name)" }
+            if before[name] == content, objects[name] != content { return "\(name) in the archive has other offsets than its group" }
         }
+        return nil
     }
 }

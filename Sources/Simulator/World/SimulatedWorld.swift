@@ -92,11 +92,7 @@ final class SimulatedWorld {
         // Use a separate random stream, so that the rest of a seed's run does not depend on these draws.
         var chance = SeededRandom(seed: seed ^ 0x5550_4752_4144_4544)
         upgradeAt = Int64.random(in: 0...profile.duration.nanosecondsSaturating, using: &chance)
-        if profile.traffic.isArchived {
-            profile.limits.archive.objectBytesMax = [300, 3000, 100_000].randomElement(using: &chance) ?? 3000
-            profile.limits.archive.delayMax = .milliseconds([100, 2000].randomElement(using: &chance) ?? 2000)
-            profile.limits.archive.copiesBytesMax = [1, 10_000].randomElement(using: &chance) ?? 10_000
-        }
+        if profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits { profile.limits.archive.shrink(using: &chance) }
         archive =
             profile.traffic.isArchived
             ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.archive) : nil

@@ -40,6 +40,8 @@ struct Traffic: Sendable {
     var guests = 0
     /// Whether the initial topics use tiered storage.
     var isArchived = false
+    /// Whether the world replaces the limits of the archive by small ones.
+    var shrinksArchiveLimits = true
     /// How long tombstones stay in the compacted topic, in milliseconds.
     var tombstones = 0
     /// How long a disk stays full, at most.

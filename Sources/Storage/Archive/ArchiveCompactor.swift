@@ -23,7 +23,7 @@ package final class ArchiveCompactor {
     /// How urgent it is to compact the archive; nil if that is not due.
     package func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
-            partition.isLeading, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
+            partition.isLeading, partition.mayChangeArchive, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
             partition.environment.clock.now >= backoff.pausedUntil
         else { return nil }
         if partition.archiveEnd >= pending.end {

@@ -14,7 +14,7 @@ enum ArchivingCommand: PartitionCommand {
     case advanceLocalStart(Int64)
     /// The partition begins with what an earlier cluster archived: an encoded ``RestoredPartition``. Since `FeatureLevel.archive`.
     case restore(ByteBuffer)
-    /// A compacted object replaces the objects with its offsets. Since `FeatureLevel.compactedArchive`.
+    /// A compacted or merged object replaces the objects with its offsets. Since `FeatureLevel.compactedArchive`.
     case replaceArchived(ArchivedSegment)
     /// No two records in the archive below the offset have the same key. Since `FeatureLevel.compactedArchive`.
     case noteArchiveCleaned(upTo: Int64)
@@ -95,12 +95,18 @@ enum ArchivingCommand: PartitionCommand {
             partition.image.archive.append(segment, logStart: partition.logStart)
             partition.image.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
+            let replaced = partition.image.archive.names(within: segment.baseOffset..<segment.endOffset)
             partition.image.archive.replace(by: segment)
+            if partition.image.archive.segment(holding: segment.endOffset - 1) == segment {
+                partition.leadership?.noteObsolete(replaced.filter { $0 != segment.name })
+            }
             partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
             partition.image.archive.noteCleaned(upTo: offset)
             partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
+            partition.leadership?.noteObsolete(partition.image.archive.segments.map(\.name))
+            partition.leadership?.hasLeftArchive = true
             partition.image.archive.removeAll()
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
             partition.leadership?.mustTidyArchive = true

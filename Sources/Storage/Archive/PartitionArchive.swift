@@ -63,6 +63,12 @@ package struct PartitionArchive: Hashable, Sendable {
     /// The segment that contains an offset, or else the first segment after it.
     func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
 
+    /// The names of the segments that lie entirely within a range of offsets.
+    func names(within offsets: Range<Int64>) -> [ArchivedName] {
+        segments[segments.partitioningIndex { $0.baseOffset >= offsets.lowerBound }...].prefix { $0.endOffset <= offsets.upperBound }
+            .map(\.name)
+    }
+
     func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
 
     /// The index of the first segment that ends after an offset; nil if there is none.

@@ -81,6 +81,8 @@ package final class Partition {
 
     /// Whether the partition has objects in the archive, or will have.
     package var hasArchive: Bool { state.hasArchive }
+    /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
+    package var ownsArchive: Bool { state.hasArchive && state.mayChangeArchive }
     /// The next checkpoint removes the files of dropped segments.
     package var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
 
@@ -90,6 +92,12 @@ package final class Partition {
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime
         state.log.configuration.indexIntervalBytes = settings.indexIntervalBytes
+    }
+
+    /// Notes since when records have been waiting for the archive. Call it on every replica, once per ``PartitionArchiver/interval``.
+    package func noteUnarchived(at now: Instant) {
+        let end = state.uploadsRecords ? (isLeading ? activeArchiver?.manifestEnd : nil) ?? state.archiveEnd : .max
+        state.unarchived.note(end: highWatermark, archivedEnd: end, at: now)
     }
 
     /// Limits how many bytes of the newest records the partition keeps in memory.

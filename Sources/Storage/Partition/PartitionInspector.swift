@@ -11,7 +11,8 @@ package struct PartitionInspector {
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
     package var replicatedState: ByteBuffer {
         var buffer = partition.image.encoded(at: FeatureLevel.known.upperBound)
-        buffer.writeInteger(partition.log.startOffset)
+        // Not the local start: a follower with a full disk moves that by itself.
+        buffer.writeInteger(partition.logStart)
         buffer.writeInteger(partition.log.endOffset)
         for entry in partition.log.epochs.entries {
             buffer.writeInteger(entry.epoch)

@@ -1,6 +1,7 @@
 import DequeModule
 import Environment
 package import Raft
+import RecordLog
 
 /// A replica's current role in its partition.
 enum PartitionRole {
@@ -57,8 +58,18 @@ final class PartitionLeadership {
     var seenByRetention: Int64
     var rolls = SharedRolls()
     var compaction = CompactionAgreement.Reports()
-    /// The archive may hold objects that are no longer needed.
+    /// The log end when the leadership began.
+    let inheritedEnd: Int64
+    /// The archive may hold objects that are no longer needed, and that only a listing finds.
     var mustTidyArchive = false
+    /// Objects that have left the partition's archive. ``ArchiveTidier`` takes them from here.
+    var obsoleteObjects: [ArchivedName] = []
+    /// Objects that may be in the store although they are not logged.
+    var strayObjects: Set<ArchivedName> = []
+    /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
+    var archiveRemovals = 0
+    /// The topic has disabled tiered storage during this leadership.
+    var hasLeftArchive = false
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)
@@ -69,6 +80,13 @@ final class PartitionLeadership {
         self.nextOffset = nextOffset
         ages = LogAges(end: nextOffset, at: now)
         seenByRetention = nextOffset
+        inheritedEnd = nextOffset
+    }
+
+    func noteObsolete(_ objects: [ArchivedName]) {
+        guard !objects.isEmpty else { return }
+        obsoleteObjects += objects
+        archiveRemovals += 1
     }
 
     /// Calls `done` when every batch that is now in flight is committed, or has failed.

@@ -4,6 +4,15 @@ package import RecordLog
 
 /// The topic settings that a partition applies itself.
 package struct PartitionSettings: Hashable, Sendable {
+    /// Whose objects the partition has in the archive. It stays the same if the topic disables tiered storage.
+    package enum Objects: Sendable {
+        case own
+        /// An earlier cluster's, which become its own when it has been restored.
+        case adopted
+        /// Another topic's, which it only reads.
+        case borrowed
+    }
+
     /// nil for no time limit.
     package var retentionMilliseconds: Int64?
     /// nil for no size limit.
@@ -19,6 +28,7 @@ package struct PartitionSettings: Hashable, Sendable {
     package var published: PublishedPartition?
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place: ArchivePlace
+    package var objects = Objects.own
 
     /// How long a segment stays active. `max.compaction.lag.ms` caps it, because the active segment is never compacted.
     package var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }

@@ -21,6 +21,7 @@ final class PartitionState {
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
+    var unarchived = UnarchivedTimes()
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Unowned, because the replica owns the partition.

@@ -67,11 +67,14 @@ package struct ManifestFile: Equatable, Sendable {
     /// Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package static func read(_ name: String, as kind: Kind, in store: any ObjectStore) throws -> Found {
-        do {
-            return try decode(store.read(name), as: kind)
-        } catch ObjectStoreError.notFound {
+        let content: ByteBuffer
+        do throws(ObjectStoreError) {
+            content = try store.read(name)
+        } catch {
+            guard error == .notFound else { throw error }
             return .missing
         }
+        return try decode(content, as: kind)
     }
 
     /// Pads a number with zeros, so that names sort by it.

@@ -57,6 +57,8 @@ package struct CompactionAgreement {
         }
         guard least > max(agreedOffset, leadership.compaction.proposed) else { return }
         leadership.compaction.proposed = least
+        // This replica may have dropped more than the others, when it was a follower with a full disk.
+        if least > offsets.min() ?? 0 { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(log.startOffset)) }
         partition.proposeQuietly(CompactionCommand.noteCleaned(upTo: least))
     }
 }

@@ -115,9 +115,23 @@ package struct PartitionRetention {
         if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(start)) }
     }
 
+    /// Deletes a follower's copies of archived records, because its disk is nearly full.
+    ///
+    /// This is the one deletion that is not logged: a follower without space cannot receive the entry. It changes nothing that a client
+    /// can read, because the follower serves these records from the archive.
+    package func dropArchivedCopies(at now: WallTime) {
+        guard !partition.isLeading, partition.settings.archive != nil, let end = partition.image.archive.endOffset,
+            !partition.replica.isBusyWithSnapshot
+        else { return }
+        var everything = PartitionLog.Retention(time: nil, bytes: 0)
+        everything.endMax = end
+        if let start = log.retentionCandidate(at: now, everything) { log.advanceLogStart(to: start, epochStart: partition.logStart) }
+    }
+
     /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
     private func leaveArchive() {
         if partition.replica.featureLevel >= FeatureLevel.compactedArchive {
+            partition.proposeQuietly(ArchivingCommand.advanceLocalStart(log.startOffset))
             partition.proposeQuietly(ArchivingCommand.leaveArchive)
         } else if partition.logStart < log.startOffset {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(log.startOffset))
@@ -146,7 +160,8 @@ package struct PartitionRetention {
 
     /// Drops the records below an offset, and everything that the image says about them. Only replay may call it.
     func advanceLogStart(to offset: Int64) {
-        if partition.image.archive.removeBelow(offset) { partition.leadership?.mustTidyArchive = true }
+        partition.leadership?.noteObsolete(partition.image.archive.names(within: 0..<max(0, offset)))
+        if partition.image.archive.removeBelow(offset), partition.settings.archive == nil { partition.leadership?.mustTidyArchive = true }
         log.advanceLogStart(to: offset)
         let logStart = partition.logStart
         log.forgetEpochs(below: logStart)

@@ -9,7 +9,7 @@ import Replication
 /// partition when all have arrived. Until then the partition is unaffected, and may even catch up without the snapshot.
 final class PartitionIntake: SnapshotIntake {
     let mark: SnapshotMark
-    private let snapshot: PartitionSnapshot
+    private var snapshot: PartitionSnapshot
     private let partition: PartitionState
     private(set) var stage: PartitionLog
     private var isSaving = false
@@ -37,13 +37,21 @@ final class PartitionIntake: SnapshotIntake {
         // The stage was filled for an earlier snapshot that reached further than this one.
         if stage.endOffset > snapshot.endOffset { emptyStage() }
         self.stage.advanceLogStart(to: snapshot.startOffset)
+        skipDroppedRecords()
+    }
+
+    /// A follower with a full disk drops archived records by itself, so its log may begin after the sender's. It does not fetch them again.
+    private func skipDroppedRecords() {
+        guard partition.log.startOffset > snapshot.startOffset else { return }
+        snapshot.startOffset = min(partition.log.startOffset, snapshot.endOffset)
+        stage.advanceLogStart(to: snapshot.startOffset)
     }
 
     /// Resumes a snapshot that was saved before a restart; nil if the saved state is invalid or outdated.
     convenience init?(resuming opened: PartitionLog.Opened, of partition: PartitionState) {
         var bytes = opened.ownerState
         guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
-            snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark
+            snapshot.endOffset >= partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         self.init(mark, snapshot, of: partition, stage: opened.log, stageCleanedUpTo: snapshot.image.compaction.cleanedUpTo)
@@ -59,6 +67,7 @@ final class PartitionIntake: SnapshotIntake {
     private var floor: Int64 { max(keptEnd, stage.endOffset) }
 
     var needs: Range<Int64>? {
+        skipDroppedRecords()
         align()
         if partition.mutant == .snapshotSuffixLost, hasRecords { return nil }
         let next = max(floor, snapshot.startOffset)
@@ -187,7 +196,8 @@ final class PartitionIntake: SnapshotIntake {
     // MARK: - Installing
 
     func beginInstall() throws(SnapshotHeldUp) -> Checkpoint {
-        guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
+        skipDroppedRecords()
+        guard snapshot.endOffset >= partition.highWatermark else {
             throw SnapshotHeldUp("the snapshot at \(mark.position) contradicts the data committed on this node")
         }
         guard !replacesRecords || !partition.log.isCleaning else {

@@ -85,7 +85,7 @@ struct PartitionSnapshotter {
             )
             return nil
         }
-        guard snapshot.startOffset >= partition.log.startOffset, snapshot.endOffset >= partition.highWatermark else {
+        guard snapshot.endOffset >= partition.highWatermark else {
             partition.environment.log(
                 .error, "Raft group \(partition.group): the snapshot at \(mark.position) is older than the data committed on this node")
             return nil

@@ -19,7 +19,7 @@ struct ArchiveCommand: ParsableCommand {
               martlet archive verify orders
               martlet archive restore --bootstrap new-cluster:9092
             """,
-        subcommands: [ArchiveStatus.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self])
+        subcommands: [ArchiveStatus.self, FlushArchive.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self])
 }
 
 /// The options that locate the archive.

@@ -1,0 +1,155 @@
+import ClusterMetadata
+import DequeModule
+import Environment
+import Gateway
+import RecordLog
+import Storage
+
+/// Runs the tiered storage jobs of the partitions that this core leads, a few at a time and the most urgent first.
+final class ArchiveUploader: CoreService {
+    /// The removal of the first of ``deleted``.
+    private enum Removal {
+        case allowed(from: Instant)
+        case running
+    }
+
+    /// The wait after a failed attempt to remove objects.
+    private static let removalBackoff: Duration = .seconds(60)
+
+    private let context: CoreContext
+    private let features: PartitionFeatures
+    private let participant: Int
+    private var nextRound = Instant.origin
+    /// The latest flush, and when to look at its progress again.
+    private var flushing = (serial: 0, next: Instant.origin)
+    /// The partitions that may have a job. Each round sorts it anew.
+    private var queue = Deque<RaftGroupID>()
+    private var running = (jobs: 0, bytes: Int64(0))
+    /// Deleted partitions whose objects are still in the archive. Only below `FeatureLevel.archiveManifest`.
+    private var deleted: [ArchivePlace] = []
+    private var removal = Removal.allowed(from: .origin)
+
+    init(_ context: CoreContext, features: PartitionFeatures) {
+        self.context = context
+        self.features = features
+        participant = context.node.gateway.archive.flushes.addParticipant()
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
+        guard features.usesArchive || !deleted.isEmpty else { return nil }
+        if now >= nextRound { beginRound(at: now) }
+        if !queue.isEmpty, running.jobs < context.node.configuration.limits.archive.uploadsMax { startJobs(at: now) }
+        return nextRound
+    }
+
+    /// nil while the node must leave the store alone.
+    private var access: ArchiveAccess? {
+        // After a restart, the feature level may be older than the cluster's, and the node would not check who owns the archive.
+        guard context.node.hasCaughtUp || context.replication.featureLevel >= FeatureLevel.archiveManifest else { return nil }
+        return context.node.gateway.archive.access
+    }
+
+    private func beginRound(at now: Instant) {
+        nextRound = now + PartitionArchiver.interval
+        let archived = context.engine.archived
+        features.usesArchive = !archived.isEmpty
+        for partition in archived { partition.noteUnarchived(at: now) }
+        if let access {
+            removeNextDeleted(from: access.store.base, at: now)
+            enqueue(archived, at: now, access)
+        }
+        let reports = archived.filter(\.isLeading).compactMap { partition in
+            partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
+        }
+        context.node.gateway.archive.note(reports, ofCore: context.index)
+    }
+
+    private func enqueue(_ partitions: [Partition], at now: Instant, _ access: ArchiveAccess) {
+        var due = partitions.filter(\.isLeading).compactMap { partition in
+            partition.archiver?.nextJob(at: now, access).map { (group: partition.group, urgency: $0.urgency) }
+        }
+        due.sort { ($1.urgency, $0.group) < ($0.urgency, $1.group) }
+        queue = Deque(due.map(\.group))
+    }
+
+    private func startJobs(at now: Instant) {
+        guard let access else { return }
+        let limits = context.node.configuration.limits
+        let bytesMax = Int64(limits.memory.bytesMax / 2 / context.environment.cores.coreCount)
+        while running.jobs < limits.archive.uploadsMax, let group = queue.popFirst() {
+            guard let archiver = context.engine.partition(group)?.archiver, let job = archiver.nextJob(at: now, access) else { continue }
+            guard running.jobs == 0 || running.bytes + job.bytes <= bytesMax else { return queue.prepend(group) }
+            running = (running.jobs + 1, running.bytes + job.bytes)
+            queue.append(group)
+            archiver.run(job, access) { [weak self] in
+                self?.lookAgain(at: group)
+            } done: { [weak self] in
+                guard let self else { return }
+                running = (running.jobs - 1, running.bytes - job.bytes)
+                lookAgain(at: group)
+            }
+        }
+    }
+
+    private func lookAgain(at group: RaftGroupID) {
+        // The last partition may have left the archive, and failed to remove its objects.
+        features.usesArchive = true
+        queue.append(group)
+        context.wake()
+    }
+
+    private func flush(_ serial: Int, at now: Instant) {
+        flushing = (serial, now + ArchiveFlushes.interval)
+        let led = context.engine.archived.filter(\.isLeading)
+        var progress = ArchiveFlushes.Progress()
+        for partition in led {
+            switch partition.archiver?.flush(serial: serial) ?? .done {
+            case .done: progress.flushed.append(partition.group)
+            case .waiting: progress.waiting += 1
+            case .failing: progress.failing += 1
+            }
+        }
+        context.node.gateway.archive.flushes.note(progress, serial: serial, from: participant)
+        if let access, progress.flushed.count < led.count { enqueue(led, at: now, access) }
+    }
+
+    // MARK: - Deleted partitions of a cluster without a manifest
+
+    /// Schedules the removal of a deleted partition's objects. Every replica does this, because any node may fail before it has finished.
+    /// With a manifest, the controller does it instead (``DeletedTopicSweeper``).
+    func removeObjects(of partition: Partition) {
+        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.ownsArchive else { return }
+        deleted.append(partition.settings.place)
+    }
+
+    private func removeNextDeleted(from store: any ObjectStore, at now: Instant) {
+        guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
+        // The cluster may have been upgraded since.
+        let owned = context.replication.featureLevel >= FeatureLevel.archiveManifest ? context.node.gateway.archive.store : nil
+        removal = .running
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> ObjectStoreError? in
+            do throws(ObjectStoreError) {
+                let names = try store.names(place.prefix).filter { place.parts(of: $0) != nil }
+                try owned?.confirmNow()
+                try store.removeAll(names)
+                return nil
+            } catch {
+                return error
+            }
+        } done: { [weak self] (failure: ObjectStoreError?) in
+            guard let self else { return }
+            let now = context.environment.clock.now
+            if let failure {
+                context.environment.log(
+                    .warning, "cannot remove \(place.prefix) of a deleted topic from the archive, will retry: \(failure)")
+                removal = .allowed(from: now + Self.removalBackoff)
+            } else {
+                deleted.removeFirst()
+                removal = .allowed(from: .origin)
+                removeNextDeleted(from: store, at: now)
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import RecordLog
+
+/// Deletes the objects of the topics that the manifest lists as deleted, one topic at a time. Lasts for one term of the controller.
+///
+/// It sweeps each topic twice, because an upload that was running during the deletion may end after the first sweep.
+final class DeletedTopicSweeper {
+    private struct Pending {
+        var topic: ClusterManifest.Topic
+        var due = Instant.origin
+        var isSweptOnce = false
+        var failures = 0
+    }
+
+    private static let troubleKey = "deleted topics"
+
+    private let context: CoreContext
+    private let store: OwnedArchive
+    private var pending: [Pending] = []
+    private var ownerEpoch: UInt32 = 0
+    private var isRunning = false
+    private var isStopped = false
+    /// The ids of the topics that the manifest no longer has to list.
+    private(set) var swept: Set<String> = []
+
+    init(_ context: CoreContext, store: OwnedArchive) { (self.context, self.store) = (context, store) }
+
+    /// Takes the deleted topics of a manifest that has just been written.
+    /// - Parameter dropped: the swept topics that it no longer lists.
+    func adopt(_ topics: [ClusterManifest.Topic], ownerEpoch: UInt32, forgetting dropped: Set<String>) {
+        swept.subtract(dropped)
+        let known = Dictionary(pending.map { ($0.topic.id, $0) }) { first, _ in first }
+        pending = topics.filter { !swept.contains($0.id) }.map { known[$0.id] ?? Pending(topic: $0) }
+        self.ownerEpoch = ownerEpoch
+        turn(at: context.environment.clock.now)
+    }
+
+    func stop() {
+        isStopped = true
+        context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
+    }
+
+    func turn(at now: Instant) {
+        guard !isRunning, !isStopped, store.standing == .owned(epoch: ownerEpoch), let next = pending.first(where: { now >= $0.due }) else {
+            return
+        }
+        // The first sweep has deleted the manifests, so the second goes by the listing alone.
+        let (store, epoch, topic, partitions) = (store, ownerEpoch, next.topic, next.isSweptOnce ? 0 : next.topic.partitions)
+        isRunning = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
+            do {
+                guard try store.confirmNow() == epoch else { return "the archive has changed its owner" }
+                try store.removeTopic(named: topic.folder, id: topic.id, partitions: partitions, ownerEpoch: epoch)
+                return nil
+            } catch {
+                return "\(error)"
+            }
+        } done: { [weak self] (failure: String?) in
+            self?.finish(topic, failure: failure)
+        }
+    }
+
+    private func finish(_ topic: ClusterManifest.Topic, failure: String?) {
+        isRunning = false
+        guard !isStopped, let index = pending.firstIndex(where: { $0.topic.id == topic.id }) else { return }
+        let now = context.environment.clock.now
+        if let failure {
+            let text = "cannot remove the objects of the deleted topic \(topic.name) from the archive, will retry: \(failure)"
+            if pending[index].failures == 0 { context.environment.log(.warning, text) }
+            context.node.gateway.archive.note(trouble: text, of: Self.troubleKey)
+            pending[index].due = now + .seconds(1 << min(pending[index].failures, 6))
+            pending[index].failures += 1
+            return
+        }
+        if pending[index].isSweptOnce {
+            swept.insert(pending.remove(at: index).topic.id)
+        } else {
+            pending[index] = Pending(topic: topic, due: now + context.node.configuration.limits.archive.secondSweepDelay, isSweptOnce: true)
+        }
+        if pending.allSatisfy({ $0.failures == 0 }) { context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey) }
+        turn(at: now)
+    }
+}

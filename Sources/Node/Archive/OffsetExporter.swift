@@ -1,0 +1,200 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import NIOCore
+import Raft
+import RecordLog
+import Replication
+
+/// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
+/// its content changes.
+///
+/// Files of groups that this cluster does not know are kept, because an earlier cluster may have left them for this one. The file of a
+/// group that was deleted just as its coordinator failed is therefore kept too.
+final class OffsetExporter: CoreService {
+    /// What the store has for a group.
+    private enum Copy: Equatable, Sendable {
+        /// An earlier leader may have written a file.
+        case unknown
+        /// The hash of the file's content.
+        case written(Int)
+    }
+
+    /// A shard that this core leads.
+    private struct Shard {
+        let term: Term
+        /// By file name. Groups without a file have no entry.
+        var copies: [String: Copy]
+    }
+
+    private struct Export: Sendable {
+        let shard: RaftGroupID
+        let term: Term
+        let file: OffsetFile
+        var copy: Copy?
+    }
+
+    /// How often it looks for new leaderships and topics, and the least time between two rounds.
+    private static let interval: Duration = .seconds(2)
+    /// The longest time between two rounds, also after a failure.
+    private static let roundIntervalMax: Duration = .seconds(60)
+    /// Groups in one job.
+    private static let filesMax = 100
+
+    private let context: CoreContext
+    private let archive: OwnedArchive
+    private let participant: Int
+    private var next = Instant.origin
+    private var nextRound = Instant.origin
+    private var isWriting = false
+    private var failures = 0
+    private var shards: [RaftGroupID: Shard] = [:]
+    /// The topics whose readers get a file; nil after the metadata has changed.
+    private var archived: Set<String>?
+    /// The topics for which the groups were last examined. Empty while the cluster does not own the archive.
+    private var examined: Set<String> = []
+    /// The groups that the current round has yet to look at.
+    private var round: ArraySlice<(shard: RaftGroupID, group: String)> = []
+    /// The latest flush for which a round has begun.
+    private var flushSerial = 0
+
+    init(_ context: CoreContext, store: OwnedArchive) {
+        (self.context, archive) = (context, store)
+        participant = context.node.gateway.archive.flushes.addParticipant()
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { archived = nil }
+
+    private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
+
+    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp }
+
+    func turn(at now: Instant) -> Instant? {
+        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        guard now >= next || serial ?? 0 > flushSerial && !isWriting else { return next }
+        next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
+        if !isWriting {
+            noteShardsAndTopics()
+            if serial ?? 0 > flushSerial || now >= nextRound { beginRound(at: now) }
+            flushSerial = max(flushSerial, serial ?? 0)
+        }
+        if serial != nil {
+            // While the cluster is claiming the archive, the round has to wait for the outcome.
+            let isClaiming = !mayWrite && archived?.isEmpty == false && context.node.gateway.archive.obstacle == nil
+            let progress = ArchiveFlushes.Progress(waiting: isWriting || isClaiming ? 1 : 0, failing: !isWriting && failures > 0 ? 1 : 0)
+            context.node.gateway.archive.flushes.note(progress, serial: flushSerial, from: participant)
+        }
+        return next
+    }
+
+    /// Has all groups of a shard examined if this core has just begun to lead it, or if another topic is archived.
+    private func noteShardsAndTopics() {
+        let topics = archived ?? Set(context.gateway.metadata.topics.values.filter(\.writesToArchive).map(\.name))
+        archived = topics
+        let wanted = mayWrite ? topics : []
+        let hasNewTopic = !wanted.isSubset(of: examined)
+        examined = wanted
+        var led: [RaftGroupID: Shard] = [:]
+        for shard in context.gateway.coordinators.all where shard.isLeading {
+            let known = shards[shard.group].flatMap { $0.term == shard.replica.term ? $0 : nil }
+            var state = known ?? Shard(term: shard.replica.term, copies: [:])
+            if known == nil || hasNewTopic {
+                for (name, group) in shard.image.groups.inOrder where !group.offsets.isEmpty && !wanted.isEmpty {
+                    let file = OffsetFile(group: name, offsets: group.offsets).name
+                    if state.copies[file] == nil { state.copies[file] = .unknown }
+                    shard.logic.offsets.copyAgain(name)
+                }
+                nextRound = .origin
+            }
+            led[shard.group] = state
+        }
+        shards = led
+    }
+
+    private func beginRound(at now: Instant) {
+        let pause = context.node.configuration.limits.archive.delayMax / 10
+        nextRound = now + min(max(pause, Self.interval), Self.roundIntervalMax)
+        for shard in context.gateway.coordinators.all where shard.isLeading {
+            round += shard.logic.offsets.takeUncopied(atMost: .max, shard.image).map { (shard.group, $0.group) }
+        }
+        writeNext()
+    }
+
+    /// The next groups of the round that may need a request, with their current offsets.
+    private func takeExports() -> [Export] {
+        var exports: [Export] = []
+        while exports.count < Self.filesMax, let (id, group) = round.popFirst() {
+            guard let shard = context.gateway.coordinators[id], shard.isLeading, let term = shards[id]?.term else { continue }
+            let offsets = shard.image.groups[group]?.offsets ?? OffsetTable()
+            let isWanted = offsets.topics.contains { examined.contains($0.name) }
+            let file = OffsetFile(group: group, offsets: isWanted ? offsets : OffsetTable())
+            let copy = shards[id]?.copies[file.name]
+            // A group that reads only other topics is not worth a request, unless it is known to have a file.
+            let isToBeRemoved = mayWrite && copy != nil && (copy != .unknown || offsets.isEmpty)
+            if isWanted || isToBeRemoved {
+                exports.append(Export(shard: id, term: term, file: file, copy: copy))
+            } else {
+                shards[id]?.copies[file.name] = nil
+            }
+        }
+        if round.isEmpty { round = [] }
+        return exports
+    }
+
+    private func writeNext() {
+        let exports = takeExports()
+        guard !exports.isEmpty else { return failures = 0 }
+        let store: any ObjectStore = usesManifest ? archive : archive.base
+        isWriting = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ in
+            Self.write(exports, to: store)
+        } done: { [weak self] (result: (done: [Export], failure: ObjectStoreError?)) in
+            guard let self else { return }
+            isWriting = false
+            for export in result.done where shards[export.shard]?.term == export.term {
+                shards[export.shard]?.copies[export.file.name] = export.copy
+            }
+            if let failure = result.failure {
+                retry(exports[result.done.count...], after: failure)
+            } else {
+                writeNext()
+            }
+        }
+    }
+
+    private func retry(_ exports: ArraySlice<Export>, after failure: ObjectStoreError) {
+        // A request that seemed to fail may have taken effect.
+        if let first = exports.first { shards[first.shard]?.copies[first.file.name] = .unknown }
+        let left: [(shard: RaftGroupID, group: String)] = exports.map { ($0.shard, $0.file.group) } + round
+        // If a shard has another leader by now, that leader copies all groups anyway.
+        for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
+        round = []
+        if failures == 0 { context.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)") }
+        failures += 1
+        nextRound = context.environment.clock.now + min(Self.roundIntervalMax, Self.interval * (1 << min(failures, 5)))
+    }
+
+    /// Blocks.
+    /// - Returns: the exports before the first failure, with what the store has now.
+    private static func write(_ exports: [Export], to store: any ObjectStore) -> (done: [Export], failure: ObjectStoreError?) {
+        var done: [Export] = []
+        for var export in exports {
+            let content = export.file.content
+            let copy: Copy? = export.file.offsets.isEmpty ? nil : .written(content.hashValue)
+            do throws(ObjectStoreError) {
+                if copy == nil {
+                    try store.remove(export.file.name)
+                } else if copy != export.copy {
+                    try store.replace(export.file.name, content)
+                }
+            } catch {
+                return (done, error)
+            }
+            export.copy = copy
+            done.append(export)
+        }
+        return (done, nil)
+    }
+}

@@ -1,0 +1,63 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Logging
+import Node
+import PeerCalls
+import Replication
+import Synchronization
+
+/// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
+struct FinalFlush {
+    private let node: Node
+    private let logger: Logger
+    private var timeLeft: Duration
+
+    init(_ node: Node, logger: Logger) {
+        (self.node, self.logger, timeLeft) = (node, logger, node.configuration.limits.archive.stopFlushMax)
+    }
+
+    /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload.
+    mutating func flushCluster() async {
+        let peers = node.nodes.living
+        if !peers.isEmpty, node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
+    }
+
+    /// Uploads the last records of the partitions that this node still leads.
+    mutating func flushNode() async { await flush(with: []) }
+
+    private mutating func flush(with peers: [NodeID]) async {
+        guard node.environment.archive != nil, timeLeft > .zero,
+            node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
+        else { return }
+        let (id, began, responses) = (Int64.random(in: 1 ... .max), ContinuousClock.now, PeerResponses())
+        var cancels: [@Sendable () -> Void] = []
+        defer {
+            for cancel in cancels { cancel() }
+            timeLeft -= ContinuousClock.now - began
+        }
+        while true {
+            let own = node.gateway.archive.flushes.request(id)
+            let living = node.nodes.living
+            let waiting = peers.filter { peer in living.contains(peer) && !responses.finished.withLock { $0.contains(peer) } }
+            let isLate = ContinuousClock.now - began >= timeLeft
+            if own.waiting == 0 && waiting.isEmpty || isLate {
+                if isLate || own.failing > 0 {
+                    logger.warning("stopping although not all records are archived; they stay on the nodes' disks")
+                }
+                return
+            }
+            for peer in waiting {
+                let cancel = node.peerClient.send(ArchiveFlushCall(id: id), to: peer) { pending in
+                    if pending ?? 0 == 0 { responses.finished.withLock { _ = $0.insert(peer) } }
+                }
+                cancels.append(cancel)
+            }
+            do { try await Task.sleep(for: ArchiveFlushes.interval) } catch { return }
+        }
+    }
+
+    private final class PeerResponses: Sendable {
+        let finished = Mutex<Set<NodeID>>([])
+    }
+}

@@ -1,0 +1,216 @@
+import DequeModule
+import Environment
+import Raft
+import RecordLog
+import Replication
+
+/// Deletes the objects that a partition no longer needs. Runs on the leader, with a backoff of its own, so uploads go on if it fails.
+///
+/// Replay names the objects that are deleted or replaced. A listing finds the *strays*: objects that a leader uploaded but never logged, or
+/// did not get to delete. An object is deleted only after the manifest has been written without it, and the store has then confirmed that
+/// the cluster still owns the archive. A cluster that takes over therefore finds every object that the manifest names.
+final class ArchiveTidier {
+    private struct Obsolete {
+        var name: String
+        /// The manifest must have been written at this value of ``PartitionLeadership/archiveRemovals``.
+        var removal: Int
+    }
+
+    private struct Listing: Sendable {
+        var strays: [ArchivedName]
+        var manifestFiles: [String]
+    }
+
+    private let partition: PartitionState
+    private let manifest: ManifestUpdater
+    private var obsolete = Deque<Obsolete>()
+    /// Listed files of the manifest, which may or may not be in use.
+    private var manifestFiles: [String] = []
+    private var isRunning = false
+    private var listedAt = Instant.origin
+    private(set) var backoff = StoreBackoff()
+
+    init(_ partition: PartitionState, manifest: ManifestUpdater) { (self.partition, self.manifest) = (partition, manifest) }
+
+    /// The topic has disabled tiered storage, and its objects have left the replicated list.
+    private var hasLeft: Bool { partition.settings.archive == nil && partition.image.archive.segments.isEmpty }
+
+    // MARK: - Deciding
+
+    /// Sorts out which objects have become obsolete.
+    /// - Parameter isRewriting: an object may be uploaded but not logged yet, although it replaces others.
+    /// - Returns: false if no other job may begin now.
+    func prepare(isRewriting: Bool) -> Bool {
+        guard let leadership = partition.leadership else { return false }
+        if leadership.hasLeftArchive, partition.settings.archive != nil {
+            // Tiered storage is enabled again, and new uploads may get the names of objects that were to be deleted.
+            guard !isRunning else { return false }
+            (obsolete, leadership.obsoleteObjects) = ([], [])
+            (leadership.hasLeftArchive, leadership.mustTidyArchive) = (false, true)
+            manifest.forget()
+        }
+        if !isRewriting, !leadership.strayObjects.isEmpty { judgeStrays(leadership) }
+        let place = partition.settings.place
+        var names = leadership.obsoleteObjects.map { place.name(of: $0) }
+        leadership.obsoleteObjects = []
+        if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
+            let writer = PartitionManifestWriter(place, ownerEpoch: written.ownerEpoch, pageObjects: 1)
+            let unused = manifestFiles.filter { !written.files.contains($0) && writer.isOutdated($0, forLeader: leadership.epoch) }
+            if !unused.isEmpty { leadership.archiveRemovals += 1 }
+            (names, manifestFiles) = (names + unused, [])
+        }
+        obsolete += (names + manifest.replacedPages).map { Obsolete(name: $0, removal: leadership.archiveRemovals) }
+        manifest.replacedPages = []
+        // A deposed leader's upload can arrive after the listing, so list again now and then while the partition is in use.
+        if !names.isEmpty, !isRunning, partition.environment.clock.now - listedAt >= partition.limits.archive.auditInterval {
+            leadership.mustTidyArchive = true
+        }
+        return true
+    }
+
+    private func judgeStrays(_ leadership: PartitionLeadership) {
+        let (archive, logStart) = (partition.image.archive, partition.logStart)
+        var void: [ArchivedName] = []
+        leadership.strayObjects = leadership.strayObjects.filter { stray in
+            if archive.segment(holding: stray.baseOffset)?.name == stray { return false }
+            // The first object of an archive may begin below the log start offset, and this leader may still log it.
+            let mayBeFirst = archive.segments.isEmpty && stray.epoch == leadership.epoch && stray.endOffset > logStart
+            guard !mayBeFirst, archive.isVoid(stray, logStart: logStart, seenBy: leadership.epoch) else { return true }
+            void.append(stray)
+            return false
+        }
+        leadership.noteObsolete(
+            void.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) })
+    }
+
+    /// The objects that the next job may delete.
+    private var removable: [String] {
+        let isFenced = partition.usesManifest && partition.mutant != .deletedBeforeManifest
+        let written = isFenced ? manifest.written?.extent.removals ?? -1 : .max
+        return obsolete.prefix(partition.limits.archive.removalsMax).prefix { $0.removal <= written }.map(\.name)
+    }
+
+    /// - Parameter isSettled: no upload or rewrite is running.
+    func isDue(at now: Instant, isSettled: Bool) -> Bool {
+        guard let leadership = partition.leadership, !isRunning, now >= backoff.pausedUntil else { return false }
+        if !removable.isEmpty { return true }
+        return leadership.mustTidyArchive && (!hasLeft || isSettled && manifest.isCurrent)
+    }
+
+    // MARK: - Jobs
+
+    /// - Parameter owned: the same store, if the cluster has a manifest.
+    func run(in store: any ObjectStore, _ owned: OwnedArchive?, epoch: Int32, done: @escaping () -> Void) {
+        isRunning = true
+        let finish = { [self] (failure: ObjectStoreError?) in
+            isRunning = false
+            if let failure, partition.leadership?.epoch == epoch {
+                backoff.failed("cannot delete obsolete objects: \(failure)", in: partition)
+            } else {
+                backoff.succeeded()
+            }
+            done()
+        }
+        let names = removable
+        let fence = RemovalFence(owned, ownerEpoch: manifest.written?.ownerEpoch, mutant: partition.mutant)
+        if !names.isEmpty {
+            remove(names, from: store, fence, finish)
+        } else if hasLeft {
+            removeEverything(from: store, fence, epoch, finish)
+        } else {
+            list(store, epoch, finish)
+        }
+    }
+
+    private func remove(
+        _ names: [String], from store: any ObjectStore, _ fence: RemovalFence, _ done: @escaping (ObjectStoreError?) -> Void
+    ) {
+        // A page may have been written again under the same name.
+        let wanted = names.filter { !(manifest.written?.files.contains($0) ?? false) && partition.mutant != .obsoleteObjectsOnlyListed }
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
+            if let failure = fence.failure() { return Dictionary(wanted.map { ($0, failure) }) { first, _ in first } }
+            return store.removeEach(wanted)
+        } done: { [self] failures in
+            // An object that the store refuses to delete, for example under Object Lock, must not hold up the others.
+            let failed = obsolete.prefix(names.count).filter { failures[$0.name] != nil }
+            obsolete.removeFirst(names.count)
+            obsolete += failed
+            done(failed.first.flatMap { failures[$0.name] })
+        }
+    }
+
+    private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void) {
+        let (place, archive, usesManifest) = (partition.settings.place, partition.image.archive, partition.usesManifest)
+        partition.leadership?.mustTidyArchive = false
+        listedAt = partition.environment.clock.now
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
+            do throws(ObjectStoreError) {
+                let objects = try store.names(place.prefix).compactMap(place.parts(of:))
+                let files = usesManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
+                return .success(
+                    Listing(strays: objects.filter { archive.segment(holding: $0.baseOffset)?.name != $0 }, manifestFiles: files))
+            } catch {
+                return .failure(error)
+            }
+        } done: { [self] listing in
+            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done(nil) }
+            switch listing {
+            case .success(let listing):
+                leadership.strayObjects.formUnion(listing.strays)
+                manifestFiles = listing.manifestFiles
+                done(nil)
+            case .failure(let error):
+                leadership.mustTidyArchive = true
+                done(error)
+            }
+        }
+    }
+
+    /// Deletes what is left of a partition that has disabled tiered storage. Its manifest is already empty.
+    private func removeEverything(
+        from store: any ObjectStore, _ fence: RemovalFence, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void
+    ) {
+        let (place, files) = (partition.settings.place, (manifest.written?.files ?? []).sorted())
+        partition.leadership?.hasLeftArchive = true
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
+            do throws(ObjectStoreError) {
+                let objects = try store.names(place.prefix).filter { name in place.parts(of: name).map { $0.epoch <= epoch } ?? false }
+                let pages = try store.names(PartitionManifest.prefix(of: place)).filter { !files.contains($0) }
+                if let failure = fence.failure() { return failure }
+                for names in [objects, pages, files] { try store.removeAll(names) }
+                return nil
+            } catch {
+                return error
+            }
+        } done: { [self] failure in
+            if failure == nil, let leadership = partition.leadership, leadership.epoch == epoch {
+                (leadership.mustTidyArchive, leadership.strayObjects) = (!obsolete.isEmpty, [])
+            }
+            done(failure)
+        }
+    }
+}
+
+/// The check between writing a manifest and deleting what it no longer names.
+private struct RemovalFence: Sendable {
+    private let owned: OwnedArchive?
+    private let ownerEpoch: UInt32?
+
+    /// - Parameter ownerEpoch: the epoch under which the manifest was written.
+    init(_ owned: OwnedArchive?, ownerEpoch: UInt32?, mutant: Mutant?) {
+        self.owned = mutant == .ownerNotConfirmedBeforeDeleting || mutant == .deletedBeforeManifest ? nil : owned
+        self.ownerEpoch = ownerEpoch
+    }
+
+    /// Blocks.
+    /// - Returns: nil if objects may be deleted.
+    func failure() -> ObjectStoreError? {
+        guard let owned else { return nil }
+        do throws(ObjectStoreError) {
+            return try owned.confirmNow() == ownerEpoch
+                ? nil : .notOwner("the archive has changed its owner since the manifest was written")
+        } catch {
+            return error
+        }
+    }
+}

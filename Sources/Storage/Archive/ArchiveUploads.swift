@@ -1,0 +1,226 @@
+import DequeModule
+import Environment
+import KafkaRecords
+import NIOCore
+import Raft
+import RecordLog
+import Replication
+
+/// Uploads a leader's committed records, several objects at a time, and logs the objects in the order of their offsets.
+///
+/// Only the read of an object's records shows where it ends, so the reads take turns. The requests to the store overlap.
+final class ArchiveUploads {
+    private final class Upload {
+        enum Phase { case reading, sending, sent, logging, failed }
+
+        var phase = Phase.reading
+        var copy: LogCopy
+        /// Known once the records are read.
+        var segment: ArchivedSegment?
+        let done: () -> Void
+
+        init(_ copy: LogCopy, done: @escaping () -> Void) { (self.copy, self.done) = (copy, done) }
+    }
+
+    private let partition: PartitionState
+    private let aborts: AbortIndexer
+    private let generations: ObjectGenerations
+    /// In the order of their offsets.
+    private var running = Deque<Upload>()
+    /// An upload was given up. Those after it would leave a gap, so they are given up too.
+    private var isBroken = false
+    private var flushEnd: Int64 = 0
+    private(set) var backoff = StoreBackoff()
+
+    init(_ partition: PartitionState, aborts: AbortIndexer, generations: ObjectGenerations) {
+        (self.partition, self.aborts, self.generations) = (partition, aborts, generations)
+    }
+
+    var isIdle: Bool { running.isEmpty }
+
+    func flush(through offset: Int64) { flushEnd = max(flushEnd, offset) }
+
+    func retryNow() { backoff.pausedUntil = .origin }
+
+    /// The first offset that is neither archived nor being uploaded.
+    private var nextOffset: Int64 { max(partition.archiveEnd, running.last?.segment?.endOffset ?? 0) }
+
+    // MARK: - Scheduling
+
+    func nextJob(at now: Instant) -> PartitionArchiver.Job? {
+        guard partition.uploadsRecords, partition.log.endOffset > partition.archiveEnd else {
+            // No records wait, so an earlier failure no longer matters.
+            backoff.succeeded()
+            return nil
+        }
+        guard now >= backoff.pausedUntil, mayStartAnother, partition.log.endOffset > nextOffset else { return nil }
+        let (waiting, objectBytes) = (partition.log.byteCount(from: nextOffset), Int64(partition.limits.archive.objectBytesMax))
+        let isOverdue = isOverdue(at: now)
+        guard isOverdue || waiting >= objectBytes else { return nil }
+        // A small partition that has waited too long goes before a large backlog, and the longest wait goes first.
+        let waited = partition.unarchived.since(nextOffset).map { (now - $0).milliseconds } ?? 0
+        return PartitionArchiver.Job(kind: .upload, urgency: isOverdue ? .max / 2 + waited : waiting, bytes: min(waiting, objectBytes))
+    }
+
+    private var mayStartAnother: Bool {
+        guard let last = running.last else { return true }
+        // Without a manifest, a restore would take the gap between two unfinished uploads for the beginning of the partition.
+        return partition.usesManifest && !isBroken && backoff.trouble == nil && last.segment != nil && last.phase != .failed
+    }
+
+    private func isOverdue(at now: Instant) -> Bool {
+        // A new leader cannot know how long its records have waited on other nodes, or before a restart.
+        let inheritedEnd = partition.mutant == .archiveDelayRestarted ? 0 : partition.leadership?.inheritedEnd ?? 0
+        if nextOffset < max(flushEnd, inheritedEnd) { return true }
+        guard let since = partition.unarchived.since(nextOffset) else { return false }
+        // The records were noticed up to one interval late, the next look is one interval away, and the requests take time.
+        let delay = partition.limits.archive.delayMax
+        return now - since >= delay - PartitionArchiver.interval * 2 - min(delay / 20, .seconds(30))
+    }
+
+    // MARK: - Uploading
+
+    /// - Parameter owned: the same store, if the cluster has a manifest.
+    func start(to store: any ObjectStore, _ owned: OwnedArchive?, epoch: Int32, progress: @escaping () -> Void, done: @escaping () -> Void)
+    {
+        let settings = partition.settings
+        let (place, topic, isCompacted) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil)
+        let copy = partition.log.copy(from: nextOffset, bytesMax: partition.limits.archive.objectBytesMax)
+        let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? generations.next() : nil
+        let upload = Upload(copy, done: done)
+        running.append(upload)
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> (Result<ArchiveObject, StorageError>, LogCopy) in
+            var copy = copy
+            do throws(StorageError) {
+                let object = try Self.object(of: &copy, place, topic, epoch, generation, isCompacted: isCompacted)
+                return (.success(object), copy)
+            } catch {
+                return (.failure(error), copy)
+            }
+        } done: { [self] object, copy in
+            upload.copy = copy
+            switch object {
+            case .success(let object) where partition.leadership?.epoch == epoch:
+                send(object, of: upload, to: store, owned, epoch)
+                progress()
+            case .success: finish(upload, with: nil, epoch)
+            case .failure(let error):
+                if !partition.isRemoved { partition.log.adopt(copy) }
+                finish(upload, with: error, epoch)
+            }
+        }
+    }
+
+    private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, _ owned: OwnedArchive?, _ epoch: Int32) {
+        (upload.phase, upload.segment) = (.sending, object.segment)
+        let mutant = partition.mutant
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> StorageError? in
+            do throws(ObjectStoreError) {
+                try Self.create(object, in: store, owned)
+                return nil
+            } catch {
+                return mutant == .unsentCountsAsArchived ? nil : .archiveUnavailable("\(error)")
+            }
+        } done: { [self] failure in
+            finish(upload, with: failure, epoch)
+        }
+    }
+
+    private func finish(_ upload: Upload, with failure: StorageError?, _ epoch: Int32) {
+        upload.phase = failure == nil ? .sent : .failed
+        // Several uploads fail for one cause, which counts once.
+        if let failure, !isBroken, partition.leadership?.epoch == epoch {
+            backoff.failed(failure.cause, in: partition)
+        }
+        if failure != nil { isBroken = true }
+        logNext(epoch)
+    }
+
+    /// Logs the first upload if it is complete, or gives it up.
+    private func logNext(_ epoch: Int32) {
+        while let upload = running.first, upload.phase == .sent || upload.phase == .failed {
+            // A newer leader uploads the same records.
+            if upload.phase == .sent, let segment = upload.segment, partition.leadership?.epoch == epoch, partition.uploadsRecords,
+                segment.baseOffset <= partition.archiveEnd
+            {
+                upload.phase = .logging
+                return propose(segment, of: upload, epoch)
+            }
+            end(upload, epoch)
+        }
+    }
+
+    private func propose(_ segment: ArchivedSegment, of upload: Upload, _ epoch: Int32) {
+        let finish = { [self] in
+            end(upload, epoch)
+            logNext(epoch)
+        }
+        aborts.collect(crossingEndOf: segment) { [self] aborted in
+            guard partition.leadership?.epoch == epoch else { return finish() }
+            switch aborted {
+            case .success where partition.image.transactions.indexedBelow > segment.baseOffset && partition.log.hasRewritten(upload.copy):
+                // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
+                finish()
+            case .success(let aborted):
+                do throws(StorageError) {
+                    try partition.propose(ArchivingCommand.noteArchived(segment, aborted: aborted)) { _ in finish() }
+                } catch {
+                    // The leadership is being transferred, or the disk is full. Uploading the same records again at once would not help.
+                    backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval
+                    finish()
+                }
+            case .failure(let error):
+                backoff.failed(StorageError(error).cause, in: partition)
+                finish()
+            }
+        }
+    }
+
+    /// Removes the first upload from the list.
+    private func end(_ upload: Upload, _ epoch: Int32) {
+        running.removeFirst()
+        if let leadership = partition.leadership, leadership.epoch == epoch, let segment = upload.segment {
+            if !partition.image.archive.has(segment) {
+                // Even an attempt that seemed to fail may have left an object.
+                leadership.strayObjects.insert(segment.name)
+                if partition.settings.archive == nil { leadership.mustTidyArchive = true }
+                isBroken = true
+            } else if !isBroken {
+                backoff.succeeded()
+            }
+        }
+        if running.isEmpty { isBroken = false }
+        upload.done()
+    }
+
+    /// Blocks.
+    private static func object(
+        of copy: inout LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32?, isCompacted: Bool
+    ) throws(StorageError) -> ArchiveObject {
+        do {
+            let batches = try copy.read()
+            // A topic that is no longer compacted still has its offset gaps.
+            let hasHoles = try isCompacted || RecordBatchHeader(parsing: batches).baseOffset > copy.offset
+            return try ArchiveObject(
+                consume batches, of: place, topic, epoch: epoch, compacted: hasHoles ? generation.map { (copy.offset, $0) } : nil)
+        } catch let error as RecordLogError {
+            throw StorageError(error)
+        } catch {
+            throw .corrupt("\(error)")
+        }
+    }
+
+    /// Blocks.
+    private static func create(_ object: ArchiveObject, in store: any ObjectStore, _ owned: OwnedArchive?) throws(ObjectStoreError) {
+        let name = object.label.place.name(of: object.segment)
+        do throws(ObjectStoreError) {
+            return try store.create(name, object.content)
+        } catch {
+            guard error == .exists else { throw error }
+        }
+        // Usually this leader uploaded the object before, and the response was lost. But another cluster may have used the name.
+        if try store.read(name) == object.content { return }
+        try owned?.confirmNow()
+        try store.replace(name, object.content)
+    }
+}

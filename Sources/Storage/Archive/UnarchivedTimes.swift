@@ -1,0 +1,26 @@
+import Environment
+
+/// Since when a replica has had the records that are not archived yet. Followers keep it too, so a new leader knows the age of the backlog.
+struct UnarchivedTimes {
+    /// The records below `end`, and from the previous element's `end` on, were first seen at `time`.
+    private var samples: [(end: Int64, time: Instant)] = []
+
+    private static let samplesMax = 32
+
+    /// Records the log's end, and forgets the records below `archivedEnd`.
+    mutating func note(end: Int64, archivedEnd: Int64, at now: Instant) {
+        samples.removeAll { $0.end <= archivedEnd }
+        guard end > max(archivedEnd, samples.last?.end ?? 0) else { return }
+        if samples.count == Self.samplesMax {
+            // Join the two samples that are closest in time. Keeping the earlier time makes no record look younger than it is.
+            let first =
+                (0..<samples.count - 1).min { samples[$0 + 1].time - samples[$0].time < samples[$1 + 1].time - samples[$1].time } ?? 0
+            let next = samples.remove(at: first + 1)
+            samples[first].end = next.end
+        }
+        samples.append((end, now))
+    }
+
+    /// When the record at an offset was first seen; nil if it has not been.
+    func since(_ offset: Int64) -> Instant? { samples.first { $0.end > offset }?.time }
+}

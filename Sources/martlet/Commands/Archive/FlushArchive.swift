@@ -1,0 +1,112 @@
+import ArgumentParser
+import ClusterTools
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+struct FlushArchive: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "flush", abstract: "Upload everything that is waiting for the archive, and wait until it is there.",
+        discussion: """
+            When the command succeeds, the archive has every record that was committed before it began, with the committed offsets \
+            and the settings. It needs Alter on the cluster, and no credentials for the object store. Exits with status 1 if uploads \
+            fail, if a partition has no leader, or if they do not finish in time.
+
+            EXAMPLES
+              martlet archive flush
+              martlet archive flush --wait 3600
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @Option(help: ArgumentHelp("How long to wait for the uploads.", valueName: "seconds")) var wait: UInt32 = 300
+
+    /// How long uploads may fail without any progress before the command gives up.
+    private static let failureTimeMax: Duration = .seconds(10)
+
+    /// What the nodes have reported so far.
+    private struct Tally {
+        /// The partitions that are not flushed yet, by topic.
+        var missing: [String: Set<Int32>] = [:]
+        var waiting = 0
+        var waitingBytes: Int64 = 0
+        var troubles: [String] = []
+        /// Why a node could not be asked.
+        var silent: [String] = []
+
+        var missingCount: Int { missing.values.reduce(0) { $0 + $1.count } }
+        var isDone: Bool { waiting == 0 && silent.isEmpty && missingCount == 0 }
+
+        /// Whether the two show the same amount of work.
+        func isAsFar(as other: Tally) -> Bool {
+            (missingCount, waiting) == (other.missingCount, other.waiting) && waitingBytes >= other.waitingBytes
+        }
+
+        var shortfall: String {
+            let partitions = missing.sorted { $0.key < $1.key }.flatMap { topic, indexes in indexes.sorted().map { "\(topic)-\($0)" } }
+            let more = partitions.count > 10 ? " and \(partitions.count - 10) more" : ""
+            let what = partitions.isEmpty ? "offsets or settings" : "records of \(partitions.prefix(10).joined(separator: ", "))\(more)"
+            return
+                "\(what) are not archived: \((troubles + silent).first ?? "the uploads did not finish in time, or a partition has no leader")"
+        }
+    }
+
+    func run() async throws {
+        let topics = try await cluster.withClient { client in try await flush(client) }
+        Console.line(
+            topics == 0
+                ? "no topic is archived: set remote.storage.enable=true on a topic to enable tiered storage"
+                : "the archive is up to date with \(topics) topic\(topics == 1 ? "" : "s")")
+    }
+
+    /// - Returns: the number of archived topics.
+    private func flush(_ client: KafkaClient) async throws -> Int {
+        let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + .seconds(Int64(wait)))
+        var (tally, lastProgress) = (Tally(), ContinuousClock.now)
+        while true {
+            let before = tally
+            tally = try await Self.poll(id, client, after: before)
+            if tally.isDone { return tally.missing.count }
+            let now = ContinuousClock.now
+            if tally.troubles.isEmpty || !tally.isAsFar(as: before) { lastProgress = now }
+            guard now < deadline, now - lastProgress < Self.failureTimeMax else { throw FlushFailure(description: tally.shortfall) }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// Asks every node to begin or continue the flush. A partition stays flushed when its leadership moves.
+    private static func poll(_ id: Int64, _ client: KafkaClient, after before: Tally) async throws -> Tally {
+        var tally = Tally()
+        let request = DescribeClusterRequest.with { ($0.includeNode, $0.archiveFlushId) = (true, id) }
+        for broker in try await client.cluster(topics: []).brokers {
+            let response: DescribeClusterResponse
+            do throws(KafkaClientError) {
+                response = try await client.connection(to: .node(broker.id)).send(request)
+            } catch {
+                tally.silent.append("node \(broker.id) does not respond: \(error)")
+                continue
+            }
+            guard response.errorCode != .clusterAuthorizationFailed else {
+                throw FlushFailure(description: "this user is not authorized: it needs Alter on the cluster")
+            }
+            guard response.archiveFlushWaiting >= 0 else {
+                throw FlushFailure(description: "node \(broker.id) cannot flush the archive: upgrade it first")
+            }
+            if response.nodeId >= 0, response.nodeId != broker.id {
+                tally.silent.append("the advertised address of node \(broker.id) leads to node \(response.nodeId)")
+            }
+            tally.waiting += Int(response.archiveFlushWaiting)
+            tally.waitingBytes += response.archives.reduce(0) { $0 + $1.waitingBytes }
+            let troubles = response.archives.compactMap(\.trouble) + response.problems.filter { $0.kind == "not_archived" }.map(\.text)
+            tally.troubles += troubles.map { "node \(broker.id): \($0)" }
+            for topic in response.archiveFlushed {
+                let missing = tally.missing[topic.topic] ?? before.missing[topic.topic] ?? Set(0..<max(0, topic.partitionCount))
+                tally.missing[topic.topic] = missing.subtracting(topic.partitions)
+            }
+        }
+        return tally
+    }
+}
+
+private struct FlushFailure: Error, CustomStringConvertible {
+    let description: String
+}
