@@ -105,7 +105,8 @@ let package = Package(
                 "Coordination", "CChecksums", bytes, hashTrees, deque,
             ]),
         module(
-            "GroupCoordinator", ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", bytes, deque, algorithms]),
+            "GroupCoordinator",
+            ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", "GroupAssignment", bytes, deque, algorithms]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque, algorithms]),
         module(
@@ -121,7 +122,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "PeerCalls", "CPCRE2", logging, bytes, deque,
+                "RecordLog", "PeerCalls", "CPCRE2", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
@@ -150,7 +151,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
             ]),
         module(
             "AdminAPI",
@@ -277,7 +278,7 @@ let package = Package(
             "SimulatorTests",
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
+                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
             ]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
         tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),

@@ -14,11 +14,12 @@ extension GroupRecord {
         case transactionalOffsets = 8
         case transactionEnded = 9
         case latestPendingOffsets = 10
+        case consumer = 11
         case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order, and the offset history.
+    /// Version 3 added their write order, groups of the consumer protocol, and the offset history.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     package func encode(into writer: inout EntryWriter) {
@@ -45,6 +46,9 @@ extension GroupRecord {
             packed.begin(.memberReplaced, group)
             packed.text(old)
             packed.member(member)
+        case .consumer(let change):
+            packed.begin(.consumer, group)
+            packed.consumerChange(change)
         case .offsets(let changes, let time):
             packed.begin(.offsets, group)
             packed.offsets(changes, at: time)
@@ -104,6 +108,7 @@ extension GroupRecord {
         case .memberReplaced:
             let old = try packed.text()
             change = .memberReplaced(old: old, with: try packed.member())
+        case .consumer: change = .consumer(try packed.consumerChange())
         case .offsets:
             let (changes, time) = try packed.offsets()
             change = .offsets(changes, at: time)
