@@ -34,9 +34,7 @@ extension MetadataImage {
     /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
     /// - Returns: an error, or nil if the cluster has the level or will have it.
     package func updateFeature(_ name: String, to level: FeatureLevel) -> MetadataDecision<OperationError?> {
-        func refuse(_ message: String) -> MetadataDecision<OperationError?> {
-            MetadataDecision([], OperationError(.invalidFeatureLevel, message))
-        }
+        let refuse = { (message: String) in MetadataDecision<OperationError?>([], OperationError(.invalidFeatureLevel, message)) }
         let transactions = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
         if let current = [FeatureLevel.transactionName: transactions, FeatureLevel.groupName: featureLevel.groupFeature][name] {
             return level.rawValue == current
