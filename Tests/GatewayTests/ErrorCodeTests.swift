@@ -72,6 +72,8 @@ import Testing
         Row(api: .joinGroup, met: coordinating, known: ofCoordinators),
         Row(api: .syncGroup, met: coordinating, known: ofCoordinators),
         Row(api: .heartbeat, met: coordinating, known: ofCoordinators),
+        Row(api: .consumerGroupHeartbeat, met: coordinating, known: ofCoordinators),
+        Row(api: .consumerGroupDescribe, met: coordinating, known: ofCoordinators),
         Row(api: .offsetCommit, met: coordinating, known: ofCoordinators),
         Row(api: .offsetFetch, met: coordinating, known: [.notCoordinator, .coordinatorLoadInProgress]),
         Row(api: .listGroups, met: coordinating, known: [.coordinatorNotAvailable, .coordinatorLoadInProgress]),
@@ -83,7 +85,7 @@ import Testing
     /// What producers and consumers ask by themselves and have such lists for, served or not yet. What administrators ask has none: a code
     /// that is retriable is tried again, any other told.
     static let ofClients: [ApiKey] =
-        rows.map(\.api) + [.consumerGroupHeartbeat, .shareGroupHeartbeat]
+        rows.map(\.api) + [.shareGroupHeartbeat]
 
     @Test(arguments: rows) func noClientGetsACodeThatItDoesNotExpect(row: Row) {
         for met in row.met {

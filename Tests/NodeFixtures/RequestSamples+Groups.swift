@@ -34,6 +34,17 @@ extension RequestSamples {
         }
     }
 
+    @Sendable static func consumerGroupHeartbeat(_ count: Int) -> any RequestMessage {
+        ConsumerGroupHeartbeatRequest.with {
+            ($0.groupId, $0.memberId, $0.rebalanceTimeoutMs) = ("subscriptions-\(count)", "member", 10_000)
+            ($0.subscribedTopicNames, $0.topicPartitions) = ((0..<count).map(name), [])
+        }
+    }
+
+    @Sendable static func consumerGroupDescribe(_ count: Int) -> any RequestMessage {
+        ConsumerGroupDescribeRequest.with { $0.groupIds = (0..<count).map(name) }
+    }
+
     @Sendable static func offsetCommit(_ count: Int) -> any RequestMessage {
         OffsetCommitRequest.with {
             $0.groupId = "offsets"

@@ -18,6 +18,7 @@ package enum RequestSamples {
         .syncGroup: (5, syncGroup), .leaveGroup: (5, leaveGroup), .offsetCommit: (8, offsetCommit), .offsetFetch: (9, offsetFetch),
         .offsetDelete: (0, offsetDelete), .listGroups: (5, listGroups), .describeGroups: (5, describeGroups),
         .deleteGroups: (2, deleteGroups), .electLeaders: (2, electLeaders),
+        .consumerGroupHeartbeat: (1, consumerGroupHeartbeat), .consumerGroupDescribe: (1, consumerGroupDescribe),
         .alterReplicaLogDirs: (2, alterReplicaLogDirs), .describeQuorum: (2, describeQuorum), .updateFeatures: (1, updateFeatures),
         .alterPartitionReassignments: (1, alterPartitionReassignments), .listPartitionReassignments: (0, listPartitionReassignments),
         .addPartitionsToTxn: (3, addPartitionsToTxn), .txnOffsetCommit: (3, txnOffsetCommit), .writeTxnMarkers: (1, writeTxnMarkers),

@@ -1,5 +1,6 @@
 import Coordination
 import Environment
+import GroupAssignment
 import KafkaProtocol
 
 /// Admits members to consumer groups and removes them, whichever protocol they speak.
@@ -33,10 +34,12 @@ struct ConsumerRoster {
                 growth += Int(topic.partitionCount) * (GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes)
             }
         }
-        if let expression = info.subscription.pattern?.expression.text, let known = logged?.index.expressions, known[expression] == nil,
-            known.count >= state.limits.expressionsMax
-        {
-            throw MemberRefusal(.groupMaxSizeReached, "The group has \(known.count) regular expressions (limits.groups.expressions-max).")
+        if let pattern = info.subscription.pattern, let index = logged?.index, index.expressions[pattern.expression.text] == nil {
+            // Each expression is matched against every topic, on a worker thread that all groups share.
+            let sizes = Dictionary(index.subscriptions.keys.compactMap(\.pattern).map { ($0.expression, Int($0.size)) }, uniquingKeysWith: max)
+            guard sizes.count < state.limits.expressionsMax, sizes.values.reduce(Int(pattern.size), +) <= 2 * TopicExpression.maximumSize else {
+                throw MemberRefusal(.groupMaxSizeReached, "The group has too many regular expressions, or too large ones.")
+            }
         }
         // The metadata of the classic members must fit one log entry if the group becomes classic (KAFKA-20845).
         let added = (info.classic?.metadataBytes ?? 0) - (former?.info.classic?.metadataBytes ?? 0)

@@ -27,8 +27,9 @@ struct GroupMigration {
     // MARK: - From classic to consumer
 
     /// Checks that a classic group can become a consumer group. It changes nothing.
+    /// - Parameter mayLag: this node's metadata may lack topics that the members consume. Their owners would then be forgotten.
     /// - Returns: the members of its last generation. Newer ones own nothing, and join again.
-    func migrants(of name: String) throws(MemberRefusal) -> [Migrant] {
+    func migrants(of name: String, mayLag: Bool) throws(MemberRefusal) -> [Migrant] {
         guard let group = classic.table.live[name], !group.members.isEmpty else { return [] }
         func refusal(_ reason: String) -> MemberRefusal {
             MemberRefusal(.groupIdNotFound, "The group has classic members and cannot become a consumer group: \(reason).")
@@ -54,12 +55,19 @@ struct GroupMigration {
             let assigned = assignment.assignedPartitions.flatMap { topic in
                 topic.partitions.map { GroupPartition(topic: topic.topic, partition: $0) }
             }
+            if mayLag, assigned.contains(where: { info.subscription.names.containsSorted(Name($0.topic)) && !exists($0) }) {
+                throw MemberRefusal(.coordinatorLoadInProgress, "The coordinator does not know all partitions of the group yet.")
+            }
             migrants.append(Migrant(id: member.id, info: info, assigned: assigned, claimed: claimed))
         }
         // A claim can be outdated. An assignment takes precedence.
         let assigned = Set(migrants.flatMap(\.assigned))
         for index in migrants.indices { migrants[index].claimed.removeAll(where: assigned.contains) }
         return migrants
+    }
+
+    private func exists(_ partition: GroupPartition) -> Bool {
+        partition.partition < state.catalog.topic(named: partition.topic)?.partitionCount ?? 0
     }
 
     /// Replaces a live classic group with a consumer group. Its generation becomes every epoch, and what each member owns its target.

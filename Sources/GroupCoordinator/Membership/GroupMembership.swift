@@ -36,11 +36,11 @@ package enum GroupMembership: Equatable, Sendable {
         }
     }
 
-    /// The last rebalances, oldest first.
-    var history: [RebalanceFact] {
+    /// The rebalances that the group keeps when it changes its protocol. An empty group keeps none, because its generations start again.
+    private var inheritedHistory: [RebalanceFact] {
         switch self {
-        case .classic(let classic): classic.history
-        case .consumer(let consumer): consumer.history
+        case .classic(let classic): hasMembers ? classic.history : []
+        case .consumer(let consumer): hasMembers ? consumer.history : []
         }
     }
 
@@ -67,9 +67,9 @@ package enum GroupMembership: Equatable, Sendable {
     /// Replays a record of the consumer protocol.
     mutating func replay(_ change: ConsumerChange) {
         switch change {
-        case .begun(let epoch, let time): self = .consumer(ConsumerMembership(epoch: epoch, emptySince: time, history: history))
+        case .begun(let epoch, let time): self = .consumer(ConsumerMembership(epoch: epoch, emptySince: time, history: inheritedHistory))
         case .ended(let time):
-            self = .classic(ClassicMembership(protocolType: ConsumerProtocolBytes.protocolType, emptySince: time, history: history))
+            self = .classic(ClassicMembership(protocolType: ConsumerProtocolBytes.protocolType, emptySince: time, history: inheritedHistory))
         default:
             guard var consumer else { return }
             // Drop the enum's reference first, or the update would copy the member table.

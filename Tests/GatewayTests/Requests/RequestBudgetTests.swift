@@ -105,7 +105,7 @@ import Testing
         // was named twice, DescribeTransactions that there is none of the name.
         let others: Set<ApiKey> = [
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
-            .listTransactions, .describeTransactions,
+            .listTransactions, .describeTransactions, .consumerGroupHeartbeat,
         ]
         let told = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
         if !others.contains(api) { #expect(told.contains(.policyViolation), "\(api): \(told)") }

@@ -19,6 +19,10 @@ final class TestCoordinator {
     private(set) var confirmedLeadership = false
     /// Checks that cost too much for large groups.
     var comparesImages = true
+    var featureLevel = FeatureLevel.first
+    /// The jobs that the logic has asked for and that have not run yet.
+    private(set) var jobs: [AssignmentJob] = []
+    let metadata = TestMetadata()
     private let limits: GroupLimits
     private let bytesMax: Int
     private let budget: CoordinatorBudget
@@ -34,23 +38,24 @@ final class TestCoordinator {
         self.limits = limits
         self.mutant = mutant
         random = SeededRandom(seed: seed)
-        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
+        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
         logic.lead(committed, at: now, in: TestCluster())
     }
 
     private static func makeLogic(
-        _ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ memory: ShardMemory<GroupFootprint>
+        _ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ memory: ShardMemory<GroupFootprint>,
+        _ metadata: TestMetadata
     ) -> ConsumerGroups {
         var settings = GroupSettings()
         settings.sessionTimeoutMilliseconds = 1000...1_800_000
         return ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: memory)
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: memory, catalog: { metadata.catalog })
     }
 
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
 
     func perform(_ operation: (ConsumerGroups, inout GroupDecision) -> Void) {
-        var decision = GroupDecision(now: now, wallTime: wallTime)
+        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: featureLevel)
         operation(logic, &decision)
         confirmedLeadership = decision.confirmsLeadership
         for record in decision.records {
@@ -59,7 +64,16 @@ final class TestCoordinator {
         }
         if comparesImages { #expect(committed == logic.image, "the pending image is what the log says") }
         if comparesImages, !decision.records.isEmpty { expectCountedMembers() }
+        for case .assign(let job) in decision.immediateEffects { jobs.append(job) }
         for answer in decision.answers { answer() }
+    }
+
+    /// The worker thread finishes the jobs that it has.
+    func runJobs() {
+        let running = jobs
+        jobs = []
+        for job in running { logic.consumer.planner.finished(job.run(), at: now) }
+        advance(.zero)
     }
 
     private func expectCountedMembers() {
@@ -83,7 +97,7 @@ final class TestCoordinator {
     /// - Parameter isSilent: the former leader has fallen silent, and its clients have not heard of it.
     func changeLeader(isSilent: Bool = false) {
         logic.resign(.outcomeUnknown)
-        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget))
+        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
         logic.lead(committed, at: now, in: TestCluster(hasSilentPeer: isSilent))
     }
 

@@ -47,7 +47,7 @@ final class TestMember {
             return entry
         }
         let answer = Answer<JoinGroupResponse>()
-        coordinator.perform { $0.classic.join(request, version: version, from: client, reply: answer.reply, &$1) }
+        coordinator.perform { $0.join(request, version: version, from: client, reply: answer.reply, &$1) }
         return answer
     }
 
@@ -87,7 +87,7 @@ final class TestMember {
             return entry
         }
         let answer = Answer<SyncGroupResponse>()
-        coordinator.perform { $0.classic.sync(request, version: version, from: client, reply: answer.reply, &$1) }
+        coordinator.perform { $0.sync(request, version: version, from: client, reply: answer.reply, &$1) }
         return answer
     }
 
@@ -98,7 +98,7 @@ final class TestMember {
         request.memberId = id
         request.groupInstanceId = instance
         let answer = Answer<HeartbeatResponse>()
-        coordinator.perform { $0.classic.heartbeat(request, from: client, holdFor: holdFor, reply: answer.reply, &$1) }
+        coordinator.perform { $0.heartbeat(request, from: client, holdFor: holdFor, reply: answer.reply, &$1) }
         return answer
     }
 
@@ -119,21 +119,21 @@ final class TestMember {
             request.members = [identity]
         }
         let answer = Answer<LeaveGroupResponse>()
-        coordinator.perform { $0.classic.leave(request, version: version, from: client, reply: answer.reply, &$1) }
+        coordinator.perform { $0.leave(request, version: version, from: client, reply: answer.reply, &$1) }
         return version >= 3 ? answer.value?.members.first?.errorCode : answer.value?.errorCode
     }
 
     /// What OffsetCommit would be refused with.
     func commitRefusal(version: Int16 = 7) -> ErrorCode? {
         let committer = Committer(member: id, instance: instance, generation: generation, client: client)
-        return coordinator.logic.offsets.memberships.validateCommit(to: group, by: committer, version: version, at: coordinator.now)
+        return coordinator.logic.offsets.memberships.validateCommit(to: group, by: committer, version: version, at: coordinator.now) { [] }
     }
 
     /// Its connection is closed.
     /// - Parameter isGone: with all others that its client had.
     func disconnect(isGone: Bool = false) {
         coordinator.perform {
-            $0.classic.liveness.disconnected(client.connection, member: id, of: group, closedAt: coordinator.now, isGone: isGone, &$1)
+            $0.disconnected(client.connection, member: id, of: group, closedAt: coordinator.now, isGone: isGone, &$1)
         }
     }
 

@@ -44,6 +44,9 @@ package final class TargetPlanner {
 
     func lead(at now: Instant) { catchUpEnd = now + Self.catchUpMax }
 
+    /// Whether this node has led for so short a time that its metadata may still be older than its predecessor's.
+    func isCatchingUp(at now: Instant) -> Bool { now < catchUpEnd }
+
     /// Takes the result of ``GroupEffect/assign(_:)``. It needs no decision, so it cannot be lost to a full log. The shard's next deadline
     /// changes.
     package func finished(_ result: AssignmentResult, at now: Instant) {
@@ -73,7 +76,7 @@ package final class TargetPlanner {
     private func isDue(_ group: LiveConsumerGroup, _ catalog: any GroupCatalog, at now: Instant) -> Bool {
         let logged = group.logged
         // With older metadata than its predecessor had, a new coordinator would take the newest topics away.
-        if catalog.version < logged.metadataVersion, now < catchUpEnd { return false }
+        if catalog.version < logged.metadataVersion, isCatchingUp(at: now) { return false }
         guard logged.hasCurrentTarget else { return true }
         if state.mutant == .newTopicUnmatched, !logged.index.expressions.isEmpty { return false }
         return group.planning.checkedVersion != catalog.version

@@ -2,9 +2,9 @@ package import Environment
 
 /// A replicated change to a consumer group (KIP-848). Since `FeatureLevel.consumerProtocol`.
 package enum ConsumerChange: Equatable, Sendable {
-    /// The group becomes a consumer group without members. It keeps its offsets and its rebalance history.
+    /// The group becomes a consumer group without members. It keeps its offsets.
     case begun(epoch: Int32, at: WallTime)
-    /// The group becomes a classic group without members. It keeps its offsets and its rebalance history.
+    /// The group becomes a classic group without members. It keeps its offsets.
     case ended(at: WallTime)
     /// Adds a member, or updates what it has told about itself.
     case member(String, ConsumerMemberInfo)

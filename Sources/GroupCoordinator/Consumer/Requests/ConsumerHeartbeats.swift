@@ -56,7 +56,7 @@ package final class ConsumerHeartbeats {
         }
         let live = table.live[name]
         let isUpgrade = live == nil && !memberships.isEmpty(name)
-        let migrants = isUpgrade ? try roster.migration.migrants(of: name) : []
+        let migrants = isUpgrade ? try roster.migration.migrants(of: name, mayLag: roster.planner.isCatchingUp(at: decision.now)) : []
         let known = live?.logged.members[id]
         var replaced: LiveConsumer?
         if let live { replaced = try predecessor(of: id, instance, in: live, at: decision.now) }
@@ -151,9 +151,9 @@ package final class ConsumerHeartbeats {
         let isOnOtherConnection = former?.id != client.connection
         // Such a request may have been overtaken by a later one, so what it says about the member's partitions may be outdated.
         let isFromOlderConnection = isOnOtherConnection && former.map { client.connectedAt < $0.openedAt } ?? false
-        // librdkafka repeats a request that timed out, without its partitions. It never acknowledges a step that it has missed.
-        let hasMissedResponse =
-            epoch != 0 && (epoch != group.logged(member).progress.epoch || (isOnOtherConnection && !member.isAcknowledged && owned == nil))
+        let mayLackAssignment = isOnOtherConnection && !member.isAcknowledged
+        // librdkafka repeats a request that timed out as it was, often without its partitions. It never acknowledges a step that it has missed.
+        let hasMissedResponse = epoch != 0 && (epoch != group.logged(member).progress.epoch || (mayLackAssignment && owned == nil))
         let isRepeat = hasMissedResponse || (isFromOlderConnection && !group.logged(member).isAway)
 
         let timing = state.catalog.timing(of: group.name)
@@ -162,7 +162,7 @@ package final class ConsumerHeartbeats {
         member.pace.noteHeartbeat(
             of: client.holding, isReconnected: isOnOtherConnection && former != nil, shardMembers: table.memberCount, timing, state.limits,
             at: now)
-        var open = OpenHeartbeat(reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat)
+        var open = OpenHeartbeat(reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
         guard !isRepeat else {
             member.isAcknowledged = false
             return respond(to: open, of: member, in: group, isChanged: false, &decision)

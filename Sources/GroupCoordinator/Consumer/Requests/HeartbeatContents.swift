@@ -41,10 +41,6 @@ struct HeartbeatContents {
         if isBlank(request.rackId) { return "RackId must not be empty." }
         if request.memberEpoch < awayEpoch { return "MemberEpoch is invalid." }
         if request.memberEpoch == awayEpoch, request.instanceId == nil { return "Only a static member can leave with epoch -2." }
-        // The classic requests, which also name groups and members, have 16-bit lengths.
-        if [request.groupId, request.memberId, request.instanceId, request.rackId].contains(where: { $0?.utf8.count ?? 0 > Int16.max }) {
-            return "An id is longer than \(Int16.max) bytes."
-        }
         if (request.subscribedTopicNames ?? []).reduce(0, { $0 + 2 + $1.utf8.count }) > limits.memberMetadataBytesMax {
             return "SubscribedTopicNames exceeds limits.groups.member-metadata-bytes-max."
         }
