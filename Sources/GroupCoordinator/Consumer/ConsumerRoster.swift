@@ -36,8 +36,10 @@ struct ConsumerRoster {
         }
         if let pattern = info.subscription.pattern, let index = logged?.index, index.expressions[pattern.expression.text] == nil {
             // Each expression is matched against every topic, on a worker thread that all groups share.
-            let sizes = Dictionary(index.subscriptions.keys.compactMap(\.pattern).map { ($0.expression, Int($0.size)) }, uniquingKeysWith: max)
-            guard sizes.count < state.limits.expressionsMax, sizes.values.reduce(Int(pattern.size), +) <= 2 * TopicExpression.maximumSize else {
+            let sizes = Dictionary(
+                index.subscriptions.keys.compactMap(\.pattern).map { ($0.expression, Int($0.size)) }, uniquingKeysWith: max)
+            guard sizes.count < state.limits.expressionsMax, sizes.values.reduce(Int(pattern.size), +) <= 2 * TopicExpression.maximumSize
+            else {
                 throw MemberRefusal(.groupMaxSizeReached, "The group has too many regular expressions, or too large ones.")
             }
         }

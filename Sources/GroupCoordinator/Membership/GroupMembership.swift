@@ -69,7 +69,8 @@ package enum GroupMembership: Equatable, Sendable {
         switch change {
         case .begun(let epoch, let time): self = .consumer(ConsumerMembership(epoch: epoch, emptySince: time, history: inheritedHistory))
         case .ended(let time):
-            self = .classic(ClassicMembership(protocolType: ConsumerProtocolBytes.protocolType, emptySince: time, history: inheritedHistory))
+            self = .classic(
+                ClassicMembership(protocolType: ConsumerProtocolBytes.protocolType, emptySince: time, history: inheritedHistory))
         default:
             guard var consumer else { return }
             // Drop the enum's reference first, or the update would copy the member table.

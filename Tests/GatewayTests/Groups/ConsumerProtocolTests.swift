@@ -110,7 +110,10 @@ import Testing
         ])
         let catalog = MetadataCatalog(image, settings, authorization: Authorizer.Settings())
         #expect(catalog.describable(["open", "secret"], by: "User:alice", at: "10.0.0.1") == ["open"])
-        #expect(catalog.settings == ConsumerGroupSettings(assignors: ["range", "uniform"], membersMax: Int(Int32.max), allowsUpgrade: true, allowsDowngrade: false))
+        #expect(
+            catalog.settings
+                == ConsumerGroupSettings(
+                    assignors: ["range", "uniform"], membersMax: Int(Int32.max), allowsUpgrade: true, allowsDowngrade: false))
         #expect(catalog.timing(of: "g").sessionTimeout == .seconds(50))
     }
 }

@@ -91,7 +91,9 @@ struct ConsumerLifeTests {
             guard !life.consumers.isEmpty else { continue }
             let group = try #require(life.coordinator.consumerGroup, comment)
             #expect(group.isStable && life.hasSingleOwners, comment)
-            #expect(life.consumers.reduce(0) { $0 + $1.assigned.count } == group.topics.values.reduce(0) { $0 + Int($1.partitionCount) }, comment)
+            #expect(
+                life.consumers.reduce(0) { $0 + $1.assigned.count } == group.topics.values.reduce(0) { $0 + Int($1.partitionCount) },
+                comment)
         }
     }
 

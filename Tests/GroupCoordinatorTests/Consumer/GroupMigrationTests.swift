@@ -38,7 +38,8 @@ struct GroupMigrationTests {
         let held = classic.heartbeat(holdFor: .seconds(2))
         a.join()
         #expect(a.epoch == 2 && a.partitions.isEmpty == (mutant == nil) && held.value?.errorCode == .rebalanceInProgress)
-        #expect(classic.beat() == .rebalanceInProgress && coordinator.commit([1], member: classic.id, epoch: 1, version: 7) == ErrorCode.none)
+        #expect(
+            classic.beat() == .rebalanceInProgress && coordinator.commit([1], member: classic.id, epoch: 1, version: 7) == ErrorCode.none)
         #expect(classic.rejoin() == [2, 3] && classic.beat() == ErrorCode.none)
         a.send()
         #expect(a.partitions == [0, 1] && coordinator.committed.groups["g"]?.offsets.count == 2)

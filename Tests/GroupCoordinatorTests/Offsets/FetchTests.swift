@@ -138,10 +138,10 @@ struct TopicsDeletedTests {
         host.cluster.topics = ["u"]
         try host.advance(.seconds(601))
         // Perhaps it is only this node that does not know them yet: the controller says which are gone, whatever the time of day.
-        let (topics, askedAt) =
-            switch try #require(host.immediateEffects.first) {
-            case .findDeletedTopics(let topics, let time): (topics, time)
-            }
+        guard case .findDeletedTopics(let topics, let askedAt) = try #require(host.immediateEffects.first) else {
+            Issue.record("the first effect must look for deleted topics")
+            return
+        }
         #expect(topics == ["t", "v"])
         #expect(try host.offsets("a") == ["t-0: 1", "u-0: 2", "v-0: 3"])
         try host.commit("b", [("t", 1, 4)])

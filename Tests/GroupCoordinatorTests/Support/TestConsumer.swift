@@ -163,7 +163,9 @@ extension TestCoordinator {
         var request = OffsetCommitRequest()
         (request.groupId, request.memberId, request.generationIdOrMemberEpoch) = ("g", member, epoch)
         request.topics = [
-            .with { ($0.name, $0.partitions) = ("t", partitions.map { index in .with { ($0.partitionIndex, $0.committedOffset) = (index, 5) } }) }
+            .with {
+                ($0.name, $0.partitions) = ("t", partitions.map { index in .with { ($0.partitionIndex, $0.committedOffset) = (index, 5) } })
+            }
         ]
         let answer = Answer<OffsetCommitResponse>()
         let client = GroupClient(connection: ConnectionID(core: 3, serial: 1), clientID: "committer", host: "/127.0.0.1")

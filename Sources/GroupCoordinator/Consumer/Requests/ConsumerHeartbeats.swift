@@ -162,7 +162,8 @@ package final class ConsumerHeartbeats {
         member.pace.noteHeartbeat(
             of: client.holding, isReconnected: isOnOtherConnection && former != nil, shardMembers: table.memberCount, timing, state.limits,
             at: now)
-        var open = OpenHeartbeat(reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
+        var open = OpenHeartbeat(
+            reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
         guard !isRepeat else {
             member.isAcknowledged = false
             return respond(to: open, of: member, in: group, isChanged: false, &decision)
