@@ -154,7 +154,7 @@ extension PackedWriter {
             uuid(topic.id)
             text(topic.name)
             signed(Int64(topic.partitionCount))
-            unsigned(topic.placement)
+            unsigned(topic.digest)
         }
     }
 
@@ -280,7 +280,7 @@ extension PackedReader {
         var topics: [AssignedTopic] = []
         for _ in 0..<(try count(elementBytes: 5)) {
             var topic = AssignedTopic(id: try uuid(), name: try commonText(), partitionCount: try int32())
-            topic.placement = try unsigned()
+            topic.digest = try unsigned()
             topics.append(topic)
         }
         return topics

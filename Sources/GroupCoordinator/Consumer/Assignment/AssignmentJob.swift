@@ -28,11 +28,21 @@ package struct AssignmentJob: Equatable, Sendable {
 
     package func run() -> AssignmentResult {
         var result = AssignmentResult(group: group, number: number, epoch: membership.epoch)
-        let subscribed = resolveSubscriptions()
+        let matched = resolvePatterns()
+        var subscribed: [TopicSubscription: [Name]] = [:]
+        for subscription in membership.index.subscriptions.keys {
+            subscribed[subscription] = subscription.names + (subscription.pattern.flatMap { matched[$0] } ?? [])
+        }
         var topics = Set(subscribed.values.joined()).sorted().compactMap { catalog.topic(named: $0.text) }
         let racks = membership.index.membersWithRack > 0 ? catalog.racks : []
         let replicaRacks = topics.map { racks.isEmpty ? [] : catalog.replicaRacks(ofTopic: $0.name) }
-        for index in topics.indices { topics[index].placement = replicaRacks[index].reduce(0) { ($0 ^ $1) &* 0x100_0000_01B3 } }
+        // A changed ACL can move a topic from one pattern to another, while the group's topics stay the same.
+        var patternDigests = NameTable<UInt64>()
+        for (pattern, names) in matched {
+            let digest = Self.digest("\(pattern.principal.text) \(pattern.expression.text)".utf8)
+            for name in names { patternDigests[name.text, default: 0] &+= digest }
+        }
+        for index in topics.indices { topics[index].digest = Self.digest(replicaRacks[index]) &+ (patternDigests[topics[index].name] ?? 0) }
         let assignor = membership.preferredAssignor(among: catalog.settings.assignors)
         let changedTopic = firstChange(in: topics)
         if let changedTopic {
@@ -50,8 +60,13 @@ package struct AssignmentJob: Equatable, Sendable {
         return result
     }
 
-    /// The topic names of each subscription. Topics that do not exist may be among them.
-    private func resolveSubscriptions() -> [TopicSubscription: [Name]] {
+    /// FNV-1 style, so that all nodes get the same value. It is 0 for no numbers.
+    private static func digest(_ numbers: some Sequence<some UnsignedInteger>) -> UInt64 {
+        numbers.reduce(0) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+    }
+
+    /// The topics that each pattern matches and that its principal may describe.
+    private func resolvePatterns() -> [TopicSubscription.Pattern: [Name]] {
         var matches = NameTable<[String]>()
         var allowed: [TopicSubscription.Pattern: [Name]] = [:]
         let allNames = membership.index.expressions.isEmpty ? [] : catalog.topicNames
@@ -62,8 +77,7 @@ package struct AssignmentJob: Equatable, Sendable {
             let address = String(member.info.clientHost.dropFirst())
             allowed[pattern] = catalog.describable(matching, by: pattern.principal.text, at: address).map { Name($0) }
         }
-        return Dictionary(
-            uniqueKeysWithValues: membership.index.subscriptions.keys.map { ($0, $0.names + ($0.pattern.flatMap { allowed[$0] } ?? [])) })
+        return allowed
     }
 
     /// For each pattern, the member with the lowest id. ACLs that depend on the host are checked against its address.
@@ -94,7 +108,9 @@ package struct AssignmentJob: Equatable, Sendable {
         return membership.topics.values.filter { !ids.contains($0.id) }.map(\.name).min()
     }
 
-    /// - Parameter input: has the topics and the racks.
+    /// - Parameters:
+    ///   - subscribed: the topic names of each subscription. Topics that do not exist may be among them.
+    ///   - input: has the topics and the racks.
     /// - Returns: the targets that change, by member id.
     private func assign(
         _ topics: [AssignedTopic], _ subscribed: [TopicSubscription: [Name]], with assignor: Assignor, _ input: AssignmentInput

@@ -85,8 +85,8 @@ package struct AssignedTopic: Equatable, Sendable {
     package var id: KafkaUUID
     package var name: String
     package var partitionCount: Int32
-    /// A digest of the racks of its replicas; 0 if no member names a rack.
-    package var placement: UInt64 = 0
+    /// A digest of the patterns that match it and, if any member names a rack, of the racks of its replicas.
+    package var digest: UInt64 = 0
 
     package init(id: KafkaUUID, name: String, partitionCount: Int32) {
         self.id = id
