@@ -293,6 +293,13 @@ extension Simulation {
         case .offsetsAppliedInMarkerOrder: quiet(&profile, nodes: 1, with: [.offsetRaces])
         case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction:
             quiet(&profile, nodes: 1, with: [.oddInputs])
+        case .partitionGivenBeforeRevoked, .memberEpochReused, .waitingMemberForgotten, .staleMemberEpochCommits, .staleAssignmentInstalled,
+            .newTopicUnmatched, .migrationForgetsOwners:
+            quiet(&profile, nodes: 1)
+            profile.producePause = .milliseconds(500)
+            // An assignment must take long enough for the group to change meanwhile.
+            if mutant == .staleAssignmentInstalled { profile.backgroundMax = .milliseconds(500) }
+            profile.traffic.groups.consumerGroups = mutant == .migrationForgetsOwners ? [.rolling, .rolling] : [.consumer]
         default: break
         }
     }

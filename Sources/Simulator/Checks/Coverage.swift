@@ -98,4 +98,24 @@ package enum Coverage: String, CaseIterable, Sendable {
     case offsetsFetched
     case offsetExpired
     case groupDeleted
+    /// A member of the consumer protocol got a partition that another member had revoked.
+    case partitionHandedOver
+    /// The coordinator held a ConsumerGroupHeartbeat open, and then returned a new assignment.
+    case heldHeartbeatAssigned
+    /// A response with a changed assignment was lost, and the member kept its place.
+    case assignmentResponseLost
+    /// A member of the consumer protocol kept its place through a change of coordinator.
+    case memberOutlivedCoordinator
+    /// A member that had stalled lost its partitions.
+    case stalledMemberRemoved
+    /// A static member of the consumer protocol took over from its predecessor.
+    case staticMemberReturned
+    /// A member got a partition of a topic that only its regular expression matches.
+    case matchedTopicAssigned
+    /// A commit with an old member epoch was rejected.
+    case staleEpochRejected
+    /// A classic member stayed while its group became a consumer group.
+    case groupUpgraded
+    /// A classic member stayed while its consumer group became a classic group.
+    case groupDowngraded
 }

@@ -23,9 +23,15 @@ struct GroupTraffic: Sendable {
     var goingChance = 0.002
     /// The maximum number of operations per committer, keeper or admin. Bounds the duration of a run.
     var operationsMax = 200
+    /// One entry for each group with members of the consumer protocol (``ConsumerGroupWorkload``).
+    var consumerGroups: [ProtocolMix] = []
 
     /// Broker settings for every node, with intervals short enough for a simulated run.
-    static let settings = ["group.min.session.timeout.ms": "100", "offsets.retention.check.interval.ms": "1000"]
+    static let settings = [
+        "group.min.session.timeout.ms": "100", "offsets.retention.check.interval.ms": "1000",
+        "group.consumer.session.timeout.ms": "\(ConsumerView.timeout.milliseconds)", "group.consumer.min.session.timeout.ms": "1000",
+        "group.consumer.heartbeat.interval.ms": "700", "group.consumer.min.heartbeat.interval.ms": "100",
+    ]
 
     mutating func draw(using random: inout SeededRandom) {
         groups = Int.random(in: 0...2, using: &random)
@@ -35,5 +41,46 @@ struct GroupTraffic: Sendable {
         admins = Int.random(in: 0...1, using: &random)
         sessionMax = .milliseconds([700, 3000].randomElement(using: &random) ?? 3000)
         goingChance = [0, 0.001, 0.005].randomElement(using: &random) ?? 0.001
+    }
+
+    func addClients(to world: SimulatedWorld) {
+        let (places, nodes) = (world.places, world.profile.nodes)
+        for number in 0..<groups {
+            let history = Self.history(of: "members-\(number)", in: world)
+            // The first group uses a client id whose heartbeats the coordinator holds open. All members of a group share one client id.
+            let name = number == 0 ? "aiokafka-0.14.0" : "simulated"
+            for member in 0..<members {
+                let instance = world.drawChance(staticChance) ? "static-\(number)-\(member)" : nil
+                world.add {
+                    SimulatedMember(index: $0, name: name, instance: instance, history: history, traffic: self, nodes: nodes, random: $1)
+                }
+            }
+        }
+        for number in 0..<committers {
+            let history = Self.history(of: "simple-\(number / 2)", in: world)
+            world.add { OffsetCommitter(index: $0, history: history, traffic: self, nodes: nodes, random: $1) }
+        }
+        for _ in 0..<keepers {
+            world.add { OffsetKeeper(index: $0, place: places[0], operationsMax: operationsMax, nodes: nodes, random: $1) }
+        }
+        for node in 0..<(readers > 0 && committers > 0 ? nodes : 0) {
+            let history = Self.history(of: "simple-0", in: world)
+            for _ in 0..<readers {
+                world.add {
+                    OffsetReader(index: $0, node: node, history: history, operationsMax: 4 * operationsMax, nodes: nodes, random: $1)
+                }
+            }
+        }
+        for _ in 0..<admins {
+            world.add { GroupAdmin(index: $0, place: places[0], operationsMax: operationsMax, nodes: nodes, random: $1) }
+        }
+        if !consumerGroups.isEmpty { world.add { index, _ in ConsumerGroupWorkload(index: index, world: world) } }
+    }
+
+    private static func history(of name: String, in world: SimulatedWorld) -> GroupHistory {
+        if let known = world.groupHistories[name] { return known }
+        let created = GroupHistory(name: name, places: world.places)
+        world.groupHistories[name] = created
+        return created
     }
 }

@@ -6,7 +6,7 @@ import GroupCoordinator
 import NIOCore
 import Raft
 
-// The clients of consumer groups, and the checks of their coordinators.
+// The checks of the group coordinators.
 
 extension GroupImage {
     fileprivate var classic: ClassicMembership {
@@ -26,48 +26,6 @@ extension GroupsImage {
 }
 
 extension SimulatedWorld {
-    func addGroupClients() {
-        let (places, nodes, traffic) = (places, profile.nodes, profile.traffic.groups)
-        for number in 0..<traffic.groups {
-            let history = history(of: "members-\(number)")
-            // The first group uses a client id whose heartbeats the coordinator holds open. All members of a group share one client id.
-            let name = number == 0 ? "aiokafka-0.14.0" : "simulated"
-            for member in 0..<traffic.members {
-                let instance = drawChance(traffic.staticChance) ? "static-\(number)-\(member)" : nil
-                add {
-                    SimulatedMember(
-                        index: $0, name: name, instance: instance, history: history, traffic: traffic, nodes: nodes, random: $1)
-                }
-            }
-        }
-        for number in 0..<traffic.committers {
-            let history = history(of: "simple-\(number / 2)")
-            add { OffsetCommitter(index: $0, history: history, traffic: traffic, nodes: nodes, random: $1) }
-        }
-        for _ in 0..<traffic.keepers {
-            add { OffsetKeeper(index: $0, place: places[0], operationsMax: traffic.operationsMax, nodes: nodes, random: $1) }
-        }
-        for node in 0..<(traffic.readers > 0 && traffic.committers > 0 ? nodes : 0) {
-            let history = history(of: "simple-0")
-            for _ in 0..<traffic.readers {
-                add {
-                    OffsetReader(
-                        index: $0, node: node, history: history, operationsMax: 4 * traffic.operationsMax, nodes: nodes, random: $1)
-                }
-            }
-        }
-        for _ in 0..<traffic.admins {
-            add { GroupAdmin(index: $0, place: places[0], operationsMax: traffic.operationsMax, nodes: nodes, random: $1) }
-        }
-    }
-
-    private func history(of name: String) -> GroupHistory {
-        if let known = groupHistories[name] { return known }
-        let made = GroupHistory(name: name, places: places)
-        groupHistories[name] = made
-        return made
-    }
-
     /// Checks a shard's image against its replayed log. With no proposal in flight, the leader's pending image must equal it too.
     func compare<Logic: CoordinatorLogic>(
         _ shard: CoordinatorShard<Logic>, at applied: LogIndex, _ node: Int

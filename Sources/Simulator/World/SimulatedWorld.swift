@@ -80,7 +80,9 @@ final class SimulatedWorld {
         SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
         if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
         if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
+        if seed % 8 == 6, mutant == nil { profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed) }
         adjust(&profile)
+        if lost == nil { ConsumerGroupWorkload.adjust(&profile, seed: seed) }
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
         if profile.hasBitRot, profile.nodes > 2 {
             // With a second bad disk, the last healthy copy of a record could be lost.
@@ -106,7 +108,7 @@ final class SimulatedWorld {
         let former: ClosedRange<Int16> = chance.chance(0.5) ? 1...1 : 1...2
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
-        let features = isRecent || !profile.edgeCases.isEmpty ? recent : former
+        let features = isRecent || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }

@@ -5,6 +5,8 @@ import KafkaProtocol
 /// Fetches a group's committed offsets with a random form of OffsetFetch, and records the response in the history.
 struct OffsetFetch {
     let history: GroupHistory
+    /// A member of the consumer protocol sends its id and epoch, and may be rejected for them.
+    var member: (id: String, epoch: Int32)?
 
     func ask(
         _ link: ClientLink, using random: inout SeededRandom, _ world: SimulatedWorld,
@@ -12,12 +14,13 @@ struct OffsetFetch {
     ) {
         var byTopic: [String: [Int32]] = [:]
         for place in history.places { byTopic[place.topic, default: []].append(place.partition) }
-        let isBatch = random.chance(0.5)
+        let isBatch = member != nil || random.chance(0.5)
         let asksAll = random.chance(0.3)
         var request = OffsetFetchRequest()
         if isBatch {
             var group = OffsetFetchRequest.OffsetFetchRequestGroup()
             group.groupId = history.name
+            if let member { (group.memberId, group.memberEpoch) = (member.id, member.epoch) }
             group.topics = byTopic.sorted { $0.key < $1.key }.map { topic in
                 .with { ($0.name, $0.partitionIndexes) = (topic.key, topic.value) }
             }
@@ -31,7 +34,9 @@ struct OffsetFetch {
             if asksAll { request.topics = nil }
         }
         let invoked = world.queue.now
-        link.ask(request, isBatch ? 8...9 : asksAll ? 2...7 : 1...7, world) { [history] (answer, world) throws(SimulationFailure) in
+        let versions: ClosedRange<Int16> = member != nil ? 9...9 : isBatch ? 8...9 : asksAll ? 2...7 : 1...7
+        let rejections: [ErrorCode] = [.unknownTopicOrPartition] + (member == nil ? [] : [.unknownMemberId, .staleMemberEpoch])
+        link.ask(request, versions, world) { [history] (answer, world) throws(SimulationFailure) in
             guard let answer else { return try done(.requestTimedOut) }
             var offsets: [String: [Int32: Int64]] = [:]
             var code = isBatch ? answer.groups.first?.errorCode ?? .unknownServerError : answer.errorCode
@@ -60,7 +65,7 @@ struct OffsetFetch {
                     history.fetched(offset, number, invoked: invoked, at: world.queue.now)
                 }
                 world.saw(.offsetsFetched)
-            } else if !code.isOfCoordinator, code != .unknownTopicOrPartition {
+            } else if !code.isOfCoordinator, !rejections.contains(code) {
                 throw history.failure("a fetch of offsets is answered \(code)")
             }
             try done(code)

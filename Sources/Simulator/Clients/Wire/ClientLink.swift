@@ -1,4 +1,5 @@
 import Environment
+import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
@@ -33,6 +34,8 @@ final class ClientLink {
     private var nextCorrelation: Int32 = 1
     private var writer = WireWriter()
     private(set) var answers = 0
+    /// Whether the client has named its library on this connection.
+    private var isIntroduced = false
 
     /// - Parameter name: the client id; nil generates a unique one.
     init(client: Int, name: String? = nil, random: SeededRandom) {
@@ -80,6 +83,7 @@ final class ClientLink {
     private func drop(_ world: SimulatedWorld) {
         connection = nil
         peer = nil
+        isIntroduced = false
         inbound = ByteBuffer()
         outbound = ByteBuffer()
         let lost = outstanding
@@ -121,6 +125,13 @@ final class ClientLink {
                 try done(answer, world)
             })
         nextCorrelation += 1
+    }
+
+    /// Queues an ApiVersions request that names the client's library, once per connection.
+    func introduce(as software: String, version: String, _ world: SimulatedWorld) {
+        guard !isIntroduced else { return }
+        isIntroduced = true
+        ask(ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = (software, version) }, 3...4, world) { _, _ in }
     }
 
     /// Sends all queued requests, in one piece or split at random points.

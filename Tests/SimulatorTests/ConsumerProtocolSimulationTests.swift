@@ -1,0 +1,56 @@
+import Environment
+import Foundation
+import Testing
+
+@testable import Simulator
+
+/// Groups of the consumer protocol (KIP-848) with few other clients, so that many seeds are cheap.
+@Suite struct ConsumerProtocolSimulationTests {
+    private static var seeds: [UInt64] { ProcessInfo.processInfo.environment["MARTLET_SEEDS"] == nil ? Array(1...12) : SimulationTests.seeds }
+
+    private static let mutants: [(Mutant, String)] = [
+        (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "epoch"),
+        (.waitingMemberForgotten, "does not converge"), (.staleMemberEpochCommits, "a stale commit is accepted"),
+        (.staleAssignmentInstalled, "does not fit the group"), (.newTopicUnmatched, "does not converge: matched-"),
+    ]
+
+    private func run(seed: UInt64, mutant: Mutant? = nil, adjust: (inout Profile) -> Void) -> SimulationFailure? {
+        var trace = Trace()
+        if ProcessInfo.processInfo.environment["MARTLET_TRACE"] != nil { trace = Trace { print($0) } }
+        let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace, adjust: adjust)
+        defer { world.end() }
+        do throws(SimulationFailure) {
+            try world.live()
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    @Test(arguments: seeds)
+    func membersKeepSingleOwnershipThroughFaults(seed: UInt64) {
+        let failure = run(seed: seed) { profile in
+            profile.resize(to: 3)
+            (profile.producers, profile.consumers, profile.wireClients, profile.producePause) = (1, 0, 0, .milliseconds(500))
+            (profile.traffic, profile.edgeCases, profile.hasBitRot) = (.none, [], false)
+            SickDisks.adjust(&profile, isOn: false)
+            profile.limits.groups.shards = 2
+            profile.traffic.moreTopics = [2]
+            profile.traffic.groups = GroupTraffic(groups: 0, committers: 0, keepers: 0, admins: 0)
+            profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed * 8)
+        }
+        #expect(failure == nil, "MARTLET_TRACE=1 MARTLET_SEEDS=\(seed) scripts/test-module Simulator --filter ThroughFaults")
+    }
+
+    /// The same run must pass without the mutant, so the failure is no false alarm.
+    @Test(arguments: mutants)
+    func theIntendedCheckCatchesTheMutant(mutant: Mutant, words: String) {
+        for seed in UInt64(1)...15 {
+            let failure = run(seed: seed, mutant: mutant) { Simulation.weather(for: mutant, &$0) }
+            guard let failure, failure.kind == .safety, failure.description.contains(words) else { continue }
+            #expect(run(seed: seed) { Simulation.weather(for: mutant, &$0) } == nil)
+            return print("\(mutant) is caught by seed \(seed): \(failure)")
+        }
+        Issue.record("\(mutant) survived: martlet simulate --mutant \(mutant) --seeds 1..15")
+    }
+}
