@@ -60,6 +60,24 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedGroupResurrects
     /// A new coordinator begins without the committed offsets.
     case offsetsNotRebuilt
+    /// A consumer group gives a partition to a member while another member still has to revoke it.
+    case partitionGivenBeforeRevoked
+    /// A consumer group's epoch starts again when its last member leaves.
+    case memberEpochReused
+    /// A member that has reached the target's epoch never gets the partitions that it waits for.
+    case waitingMemberForgotten
+    /// A commit with an old member epoch is accepted for any partition.
+    case staleMemberEpochCommits
+    /// The migration of a classic group to the consumer protocol forgets which partitions its members own.
+    case migrationForgetsOwners
+    /// An assignment that was computed for an earlier group epoch becomes the target of the current one.
+    case staleAssignmentInstalled
+    /// A new topic is not matched against the regular expressions of consumer groups.
+    case newTopicUnmatched
+    /// A group's deletion leaves no entry in its offset history.
+    case deletionNotInHistory
+    /// A new coordinator begins without the offset history.
+    case historyNotRebuilt
     /// The controller responds to a no-op metadata operation without confirming its leadership.
     case controllerUnconfirmed
     /// A coordinator responds to a request that logs nothing without confirming its leadership.
@@ -120,8 +138,28 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unarchivedDropped
     /// An object whose upload failed counts as archived.
     case unsentCountsAsArchived
+    /// A cluster keeps writing to an archive that another cluster has taken over.
+    case formerOwnerKeepsWriting
+    /// A leader deletes objects on the strength of an earlier check that its cluster owns the archive.
+    case ownerNotConfirmedBeforeDeleting
+    /// A leader deletes objects that the partition's manifest still names.
+    case deletedBeforeManifest
+    /// A leader finds obsolete objects only by listing them.
+    case obsoleteObjectsOnlyListed
+    /// A new leader waits the whole delay again before it uploads the records that it has inherited.
+    case archiveDelayRestarted
+    /// A new leader does not write the lost pages of a partition's manifest again.
+    case lostManifestPageKept
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
+    /// A restore keeps the transactions that committed after the recovery point.
+    case restorePassesRecoveryPoint
+    /// Transactions go on committing while a recovery point is taken.
+    case recoveryPointWithoutHold
+    /// A recovery point is published before its records are in the archive.
+    case recoveryPointBeforeUpload
+    /// The archive is compacted with records that a restore to the recovery point drops.
+    case compactionPassesRecoveryPoint
     /// Tombstones are removed once all replicas are compacted, although the archive still has the records that they delete.
     case tombstonesGoBeforeArchive
     /// Published records count as stored while the other system has them only in memory.
@@ -187,6 +225,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case markerEndsNextTransaction
     /// A new transaction coordinator keeps a transaction in doubt although it has just allowed a write to it.
     case transactionStaysInDoubt
+    /// A batch with the sequence numbers of an aborted transaction is acknowledged as a retry, and is not written.
+    case reusedSequenceAcknowledged
+    /// A new leader reports its lagging replicas only in its next periodic round. Until then, the health verdict is too good.
+    case takeoverHidesLaggingReplicas
+    /// A follower holds a leader's lease against that same leader when it campaigns again.
+    case leaseHeldAgainstLeader
+    /// A leader drops the entries after a snapshot while a member fetches it, so the member needs one snapshot after another.
+    case snapshotOutrun
     /// A node whose disk hangs keeps its leaderships.
     case slowDiskKeepsLeadership
     /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.

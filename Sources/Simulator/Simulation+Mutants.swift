@@ -8,8 +8,16 @@ extension Simulation {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.
         case .repairRevivesRecords: false
+        // `RecoveryPointTests` catches these.
+        case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload, .compactionPassesRecoveryPoint: false
+        // `ArchiveOwnerTests` catches these.
+        case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
+            .archiveDelayRestarted, .lostManifestPageKept:
+            false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
+        // `LeaseTests` and `CatchUpTests` catch these.
+        case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
         // Scripted regression tests catch these.
         case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
             .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
@@ -291,7 +299,7 @@ extension Simulation {
             .transactionTimeoutRestarted:
             quiet(&profile, nodes: 3, with: [.transactions])
         case .offsetsAppliedInMarkerOrder: quiet(&profile, nodes: 1, with: [.offsetRaces])
-        case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction:
+        case .plainBatchInsideTransaction, .producersEvictedByTimestamp, .tombstoneStopsCompaction, .reusedSequenceAcknowledged:
             quiet(&profile, nodes: 1, with: [.oddInputs])
         case .partitionGivenBeforeRevoked, .memberEpochReused, .waitingMemberForgotten, .staleMemberEpochCommits, .staleAssignmentInstalled,
             .newTopicUnmatched, .migrationForgetsOwners:

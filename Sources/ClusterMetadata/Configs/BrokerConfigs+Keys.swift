@@ -1,6 +1,7 @@
 import Authentication
 package import Authorization
 import Environment
+import KafkaProtocol
 
 // The broker settings that have an effect. A new key also needs a place in `sections`.
 
@@ -16,7 +17,7 @@ extension BrokerConfigs {
         "Which replica consumers fetch from. With RackAwareReplicaSelector, a consumer that sets client.rack fetches from a replica in that rack. Otherwise all consumers fetch from leaders."
     )
     package static let listeners = start(
-        "listeners", .list, "PLAINTEXT://127.0.0.1:9092", .notEmpty,
+        "listeners", .list, "\(NodeDefaults.listenerName)://\(NodeDefaults.clientAddress)", .notEmpty,
         "The addresses on which this node listens for clients, as NAME://HOST:PORT.")
     package static let advertisedListeners = start(
         "advertised.listeners", .list, nil,
@@ -164,12 +165,13 @@ extension BrokerConfigs {
     // MARK: Topic defaults in coarser units
 
     package static let logRetentionHours = start(
-        "log.retention.hours", .int, "168",
+        "log.retention.hours", .int, "\(TopicSettingDefaults.retentionHours)",
         "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
     package static let logRetentionMinutes = start(
         "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
     package static let logRollHours = start(
-        "log.roll.hours", .int, "168", .atLeast(1), "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
+        "log.roll.hours", .int, "\(TopicSettingDefaults.segmentHours)", .atLeast(1),
+        "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Connections and requests
 
@@ -225,8 +227,54 @@ extension BrokerConfigs {
         "group.reset.operation", ConfigType<AccessOperation>(.string) { AccessOperation(name: $0) }, "read", .oneOf(["read", "delete"]),
         "The ACL operation on a group that a client needs to change the group's offsets without being a member: read (as in Kafka; consumers need it anyway) or delete."
     )
+    package static let groupCoordinatorRebalanceProtocols = start(
+        "group.coordinator.rebalance.protocols", .list, "classic,consumer", .listOf(["classic", "consumer", "streams", "share"]),
+        "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic is always enabled; streams and share are not supported."
+    )
+    package static let groupConsumerAssignors = start(
+        "group.consumer.assignors", .list, "uniform,range,roundrobin",
+        "The server-side assignors that members of the consumer protocol may choose. The first is the default. Kafka's class names for uniform and range are accepted; other names are ignored."
+    )
+    package static let groupConsumerHeartbeatInterval = start(
+        "group.consumer.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
+        "The heartbeat interval of members of the consumer protocol. Clients whose heartbeats are held open get a shorter one.")
+    package static let groupConsumerMinHeartbeatInterval = start(
+        "group.consumer.min.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
+        "The minimum consumer.heartbeat.interval.ms that a group may set.")
+    package static let groupConsumerMaxHeartbeatInterval = start(
+        "group.consumer.max.heartbeat.interval.ms", .milliseconds(.int), "15000", .atLeast(1),
+        "The maximum consumer.heartbeat.interval.ms that a group may set.")
+    package static let groupConsumerSessionTimeout = start(
+        "group.consumer.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
+        "The session timeout of members of the consumer protocol.")
+    package static let groupConsumerMinSessionTimeout = start(
+        "group.consumer.min.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
+        "The minimum consumer.session.timeout.ms that a group may set.")
+    package static let groupConsumerMaxSessionTimeout = start(
+        "group.consumer.max.session.timeout.ms", .milliseconds(.int), "60000", .atLeast(1),
+        "The maximum consumer.session.timeout.ms that a group may set.")
+    package static let groupConsumerAssignmentInterval = start(
+        "group.consumer.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
+        "The minimum time between two target assignments of a group of the consumer protocol (KIP-1263). Kafka's default is 1000.")
+    package static let groupConsumerMinAssignmentInterval = start(
+        "group.consumer.min.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
+        "The minimum consumer.assignment.interval.ms that a group may set.")
+    package static let groupConsumerMaxAssignmentInterval = start(
+        "group.consumer.max.assignment.interval.ms", .milliseconds(.int), "15000", .atLeast(0),
+        "The maximum consumer.assignment.interval.ms that a group may set.")
+    package static let groupConsumerMaxSize = start(
+        "group.consumer.max.size", .int32, "2147483647", .atLeast(1),
+        "The maximum number of members in a group of the consumer protocol. Further members are rejected.")
+    package static let groupConsumerMigrationPolicy = start(
+        "group.consumer.migration.policy", .string, "bidirectional",
+        .oneOf(["bidirectional", "upgrade", "downgrade", "disabled", "BIDIRECTIONAL", "UPGRADE", "DOWNGRADE", "DISABLED"]),
+        "In which direction a group with members may change its protocol: from classic to consumer (upgrade), back (downgrade), both or neither. An empty group may always change."
+    )
     package static let offsetMetadataMaxBytes = live(
         "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
+    package static let offsetsHistoryRetention = live(
+        "offsets.history.retention.minutes", .minutes, "10080", .atLeast(0),
+        "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
     package static let offsetsRetention = live(
         "offsets.retention.minutes", .minutes, "10080", .atLeast(1), "How long the committed offsets of an empty group are retained.")
     package static let offsetsRetentionCheckInterval = live(

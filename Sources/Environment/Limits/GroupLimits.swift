@@ -39,6 +39,15 @@ public struct GroupLimits: Sendable {
     public var groupsMax = 100_000
     /// Offsets removed in one operation.
     public var offsetsRemovedMax = 1000
+    /// How often the offsets of a group that commits are sampled for its offset history.
+    public var historyInterval: Duration = .seconds(60)
+    /// Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
+    public var historySamplesMax = 48
+    /// Resets and deletions in a group's offset history. At the limit the oldest is dropped.
+    public var historyEventsMax = 64
+    /// Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A reset or
+    /// deletion that is larger by itself is recorded without its offsets.
+    public var historyBytesMax = 2 << 20
     /// Waiting JoinGroup requests per group, which also limits its members regardless of `group.max.size`. Further requests get
     /// GROUP_MAX_SIZE_REACHED.
     public var parkedMax = 50_000
@@ -50,6 +59,18 @@ public struct GroupLimits: Sendable {
     public var unheardMin: Duration = .seconds(65)
     /// Members that a node tracks per connection. When the connection closes, only the members that used it last count as disconnected.
     public var membersPerConnectionMax = 16
+
+    /// The pause between the held heartbeats of a member of the consumer protocol (KIP-848), during which it cannot learn of a change.
+    /// librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients takes longer.
+    public var heartbeatPause: Duration = .milliseconds(100)
+    /// How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be gone.
+    /// librdkafka waits up to 10 s between attempts.
+    public var reconnectWait: Duration = .seconds(12)
+    /// The largest assignment that a core computes itself, counted in members, partitions and subscribed topics. A larger one is computed
+    /// on a worker thread.
+    public var inlineAssignmentMax = 2000
+    /// Different regular expressions per consumer group. A member with a further one gets GROUP_MAX_SIZE_REACHED.
+    public var expressionsMax = 100
 
     public init() {}
 }
