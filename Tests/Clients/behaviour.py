@@ -19,7 +19,7 @@ from harness.node import ROOT, Node
 from harness.wire import Wire
 
 FAMILIES = """
-acls admin apiversions compaction fetch groups_classic listoffsets metadata offsets produce quotas sasl transactions
+acls admin apiversions compaction fetch groups_classic groups_consumer listoffsets metadata offsets produce quotas sasl transactions
 """.split()
 
 # What the recorded broker was set to.
@@ -53,6 +53,12 @@ WITH_LOGINS = {
 FAMILY_CONFIG = {
     "acls": {**WITH_LOGINS, "log.retention.hours": None, "log.segment.bytes": None},
     "compaction": {"log.cleaner.backoff.ms": 500, "log.retention.check.interval.ms": 500, "log.segment.bytes": None},
+    "groups_consumer": {
+        "group.consumer.assignment.interval.ms": 0,
+        "group.consumer.max.size": 6,
+        "group.consumer.min.session.timeout.ms": 1000,
+        "group.consumer.min.heartbeat.interval.ms": 500,
+    },
     "quotas": {**WITH_LOGINS, "log.retention.hours": None, "log.segment.bytes": None},
     "sasl": WITH_LOGINS,
 }

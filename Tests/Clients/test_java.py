@@ -156,18 +156,11 @@ def test_what_came_with_later_releases_is_served(martlet):
     assert f"TOPIC {topic}" in client.call("config-resources")
     assert client.call("all-groups")[group] == "Classic  Empty"
     assert client.call("describe-classic-group", group=group) == {"state": "Empty", "protocol": "", "data": "", "members": 0}
-    assert list(client.call("features")) == ["martlet.version", "transaction.version"]
+    assert sorted(client.call("features")) == ["group.version", "martlet.version", "transaction.version"]
     specs = {"earliest": 0, "latest": 3, "max-timestamp": 1, "earliest-local": 0, "latest-tiered": -1}
     assert {which: client.list_offset(topic, 0, which) for which in specs} == specs
     client.call("delete-topic-by-id", topic_id=client.call("topic-id", topic=topic))
     assert topic not in client.topics()
-
-
-def test_a_member_of_the_newer_protocol_is_told_to_use_the_classic_one(martlet):
-    with Group(martlet, "java", settings={"group.protocol": "consumer"}) as group:
-        a = group.member()
-        a.tell("join")
-        assert "Set group.protocol=classic" in a.wait("error")["what"]
 
 
 def test_partitions_are_moved_and_led_as_told(new_cluster):

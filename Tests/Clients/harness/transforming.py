@@ -23,7 +23,7 @@ class Transformation:
         with Wire(cluster.host, cluster.port) as wire:
             for name in (self.source, self.sink):
                 assert wire.create_topic(name, self.partitions, replicas=cluster.replicas) == 0
-        group = fresh("g")
+        self.group = group = fresh("g")
         self.programs = [
             MemberProcess(
                 library,

@@ -173,8 +173,9 @@ final class AdminCalls {
         return nodes.stream().map(Node::id).collect(Collectors.toList());
     }
 
-    /** A topic's, or a node's. */
+    /** A group's, a topic's, or a node's. */
     static ConfigResource resource(Map<String, Object> with) {
+        if (with.get("group_config") != null) return new ConfigResource(ConfigResource.Type.valueOf("GROUP"), (String) with.get("group_config"));
         Object node = with.get("node");
         return node == null
             ? new ConfigResource(ConfigResource.Type.TOPIC, (String) with.get("topic"))

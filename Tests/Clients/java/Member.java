@@ -47,9 +47,12 @@ final class Member implements ConsumerRebalanceListener {
         topic = (String) options.get("topic");
         commitMode = (String) options.getOrDefault("commit", "revoke");
         // Without one, the library's own choice.
-        String assignor = ASSIGNORS.get(options.getOrDefault("assignor", ""));
+        boolean isClassic = !"consumer".equals(options.get("protocol"));
+        String assignor = isClassic ? ASSIGNORS.get(options.getOrDefault("assignor", "")) : null;
         Properties settings = Program.settings(options,
             "group.id", options.get("group"),
+            "group.protocol", options.get("protocol"),
+            "group.remote.assignor", isClassic ? null : options.get("assignor"),
             "client.id", options.get("client_id"),
             "group.instance.id", options.get("instance"),
             "session.timeout.ms", options.get("session_ms"),
@@ -87,6 +90,7 @@ final class Member implements ConsumerRebalanceListener {
         try {
             tell("joining");
             if (options.get("pattern") != null) consumer.subscribe(Pattern.compile((String) options.get("pattern")), this);
+            else if (options.get("regex") != null) Release.subscribe(consumer, (String) options.get("regex"), this);
             else consumer.subscribe(List.of(topic), this);
             while (!leaving) {
                 if (commitMode.equals("count")) count();

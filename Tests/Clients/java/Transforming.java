@@ -56,7 +56,7 @@ final class Transforming {
                 Program.settings(options, "transactional.id", options.get("id")), new ByteArraySerializer(), new ByteArraySerializer());
             KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
                 Program.settings(options, "group.id", options.get("group"), "enable.auto.commit", false, "auto.offset.reset", "earliest",
-                    "isolation.level", "read_committed", "max.poll.records", 50, "fetch.max.wait.ms", 100),
+                    "isolation.level", "read_committed", "max.poll.records", 50, "fetch.max.wait.ms", 100, "group.protocol", options.get("protocol")),
                 new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             producer.initTransactions();
             consumer.subscribe(List.of((String) options.get("source")));

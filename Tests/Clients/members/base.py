@@ -2,7 +2,8 @@
 
 Options (JSON, the first argument): bootstrap, group, topic, client_id?, instance?, assignor (range, roundrobin, sticky,
 cooperative), session_ms?, heartbeat_ms?, refresh_ms? (how old it lets metadata become), commit (see `Member.commit_mode`),
-reset (earliest, latest).
+reset (earliest, latest). librdkafka and Java also take protocol (`consumer` for KIP-848; the server then has the assignor),
+regex (an RE2 expression to subscribe to, which must match `topic` alone) and settings (the library's own).
 
 Commands on standard input, one a line: `join` subscribes and begins, `leave` closes the consumer and ends the program; `go`:
 see `count` below.

@@ -11,6 +11,10 @@ ASSIGNORS = {"range": "range", "roundrobin": "roundrobin", "cooperative": "coope
 
 
 class ConfluentMember(Member):
+    @property
+    def is_consumer_protocol(self) -> bool:
+        return self.options.get("protocol") == "consumer"
+
     def run(self):
         o = self.options
         config = {
@@ -32,9 +36,15 @@ class ConfluentMember(Member):
         }.items():
             if ours in o:
                 config[theirs] = o[ours]
-        consumer = Consumer(config)
+        if self.is_consumer_protocol:
+            del config["partition.assignment.strategy"]
+            config["group.protocol"] = "consumer"
+            if "assignor" in o:
+                config["group.remote.assignor"] = o["assignor"]
+        consumer = Consumer({**config, **o.get("settings", {})})
         self.consumer = consumer
-        consumer.subscribe([self.topic], on_assign=self.assigned, on_revoke=self.revoked, on_lost=self.lost)
+        topic = f"^{o['regex']}" if "regex" in o else self.topic
+        consumer.subscribe([topic], on_assign=self.assigned, on_revoke=self.revoked, on_lost=self.lost)
         while not self.leaving.is_set():
             if self.commit_mode == "count":
                 consumer.poll(0)
@@ -65,7 +75,7 @@ class ConfluentMember(Member):
         return struct.unpack("=i", self.consumer.consumer_group_metadata()[7:11])[0]
 
     def assigned(self, consumer, parts):
-        if self.options.get("assignor") == "cooperative":
+        if self.is_consumer_protocol or self.options.get("assignor") == "cooperative":
             consumer.incremental_assign(parts)
         else:
             consumer.assign(parts)

@@ -1,7 +1,8 @@
 """What every program does alike that reads, changes, writes and commits in transactions: each record of one topic comes once into another,
 with a `>` before it.
 
-Options (JSON, the first argument): bootstrap, group, source, sink, id (the transactional id). It goes on until its standard input ends.
+Options (JSON, the first argument): bootstrap, group, source, sink, id (the transactional id), and for librdkafka and Java protocol (that of the group).
+It goes on until its standard input ends.
 
 What it tells, as JSON lines: `ready`, `done` (a transaction is committed: count of its records), `again` (what went wrong, and made it begin anew), `left`.
 """

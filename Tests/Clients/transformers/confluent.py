@@ -14,7 +14,8 @@ class ConfluentTransformer(Transformer):
         at = {"bootstrap.servers": o["bootstrap"], "reconnect.backoff.max.ms": 500, "log_level": 0}
         self.producer = Producer({**at, "transactional.id": o["id"], "linger.ms": 1})
         self.producer.init_transactions()
-        self.consumer = Consumer({**at, "group.id": o["group"], "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+        group = {"group.id": o["group"], "group.protocol": o.get("protocol", "classic")}
+        self.consumer = Consumer({**at, **group, "enable.auto.commit": False, "auto.offset.reset": "earliest"})
         self.consumer.subscribe([o["source"]])
 
     def take(self):

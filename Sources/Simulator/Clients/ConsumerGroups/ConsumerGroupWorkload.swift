@@ -47,6 +47,8 @@ final class ConsumerGroupWorkload: SimulatedClient {
         // With a shorter grace period, nearly every closed connection would excuse a removal.
         profile.limits.groups.disconnectGrace = .seconds(2)
         profile.limits.groups.unheardMin = .seconds(5)
+        // In half of the seeds, every group counts as large, and is assigned on a worker thread.
+        if (seed + seed / 8).isMultiple(of: 2) { profile.limits.groups.inlineAssignmentMax = 0 }
     }
 
     init(index: Int, world: SimulatedWorld) {

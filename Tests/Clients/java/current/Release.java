@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
@@ -16,6 +17,9 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 
@@ -25,6 +29,11 @@ final class Release {
 
     static Collection<TopicDescription> describe(Admin admin, Collection<String> topics) throws Exception {
         return admin.describeTopics(topics).allTopicNames().get().values();
+    }
+
+    /** Subscribes to an expression that the server resolves (KIP-848). */
+    static void subscribe(Consumer<?, ?> consumer, String regex, ConsumerRebalanceListener listener) {
+        consumer.subscribe(new SubscriptionPattern(regex), listener);
     }
 
     static OffsetSpec spec(String which) {
@@ -68,6 +77,14 @@ final class Release {
             case "describe-classic-group": {
                 ClassicGroupDescription found = admin.describeClassicGroups(List.of(group)).all().get().get(group);
                 return Map.of("state", found.state(), "protocol", found.protocol(), "data", found.protocolData(), "members", found.members().size());
+            }
+            case "describe-consumer-group": {
+                ConsumerGroupDescription found = admin.describeConsumerGroups(List.of(group)).all().get().get(group);
+                return Map.of("type", found.type(), "state", found.groupState(), "assignor", found.partitionAssignor(),
+                    "epoch", found.groupEpoch().orElse(-1), "members", found.members().stream().map(member -> Map.of(
+                        "upgraded", member.upgraded().orElse(false), "epoch", member.memberEpoch().orElse(-1),
+                        "partitions", member.assignment().topicPartitions().size(),
+                        "target", member.targetAssignment().map(target -> target.topicPartitions().size()).orElse(-1))).collect(Collectors.toList()));
             }
             case "features": {
                 Map<String, Object> found = new HashMap<>();

@@ -9,6 +9,8 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 
 /** What only the 2.6 release does so. */
 final class Release {
@@ -16,6 +18,10 @@ final class Release {
 
     static Collection<TopicDescription> describe(Admin admin, Collection<String> topics) throws Exception {
         return admin.describeTopics(topics).all().get().values();
+    }
+
+    static void subscribe(Consumer<?, ?> consumer, String regex, ConsumerRebalanceListener listener) {
+        throw new UnsupportedOperationException("this release has only the classic group protocol");
     }
 
     static OffsetSpec spec(String which) {

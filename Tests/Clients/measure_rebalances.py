@@ -1,0 +1,108 @@
+"""How long consumers wait for their partitions on three nodes, as the Java client and librdkafka see it.
+
+usage: measure_rebalances.py [--protocol consumer|classic] [--rounds N] [LIBRARY...]
+
+Prints one JSON line for each library and event, with times in seconds. Nodes and clients have their default timeouts.
+"""
+
+import argparse
+import json
+import pathlib
+import random
+import statistics
+import tempfile
+import time
+
+from harness.cluster import Cluster
+from harness.members import Group, MemberProcess
+
+
+def report(library: str, event: str, times: list[float], **more: int) -> None:
+    ordered = sorted(times)
+    figures = {"median": statistics.median(ordered), "p90": ordered[(len(ordered) * 9 - 1) // 10], "max": ordered[-1]}
+    print(json.dumps({"library": library, "event": event, "samples": len(times), **{k: round(v, 3) for k, v in figures.items()}, **more}), flush=True)
+
+
+def idle() -> None:
+    """Lets the next event fall anywhere in the members' heartbeat interval."""
+    time.sleep(random.uniform(1, 6))
+
+
+def measure_changes(group: Group, rounds: int) -> None:
+    """From a member's call of subscribe or close until the last member has its partitions."""
+    members = group.working(1)
+    joins, leaves = [], []
+    for _ in range(rounds):
+        for _ in range(2):
+            members.append(newcomer := group.member())
+            newcomer.wait("ready")
+            idle()
+            newcomer.tell("join")
+            joins.append(group.wait_shared(members) - newcomer.wait("joining")["t"])
+        for _ in range(2):
+            idle()
+            (leaver := members.pop(0)).leave()
+            leaves.append(group.wait_shared(members) - leaver.wait("leaving")["t"])
+    group.check_ownership()
+    report(group.library, "a second or third member joins", joins)
+    report(group.library, "a member leaves", leaves)
+
+
+def measure_kills(group: Group, rounds: int) -> None:
+    members, times = group.working(1), []
+    for _ in range(rounds):
+        victim = group.member(alone=True)
+        victim.wait("ready")
+        victim.tell("join")
+        group.wait_shared([*members, victim])
+        idle()
+        victim.kill()
+        times.append(group.wait_shared(members) - victim.killed_at)
+    report(group.library, "a killed member is replaced", times)
+
+
+def longest_pause(member: MemberProcess, since: float) -> float:
+    """The longest time between two acknowledged commits."""
+    times = [since, *(event["t"] for event in member.all("ack") if event["t"] > since)]
+    return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+def measure_failovers(cluster: Cluster, group: Group, rounds: int) -> None:
+    members, pauses = group.working(2), []
+    began = time.time()
+    for _ in range(rounds):
+        idle()
+        victim = cluster.coordinator(group.name)
+        killed_at = time.time()
+        victim.kill()
+        group.wait_for("committing", lambda: all(event and event[-1]["t"] > killed_at + 2 for event in (m.all("ack") for m in members)))
+        pauses += [longest_pause(member, killed_at) for member in members]
+        victim.start()
+        cluster.wait_whole()
+        time.sleep(5)  # the node takes its leaderships back
+    lost = sum(len(event["parts"]) for member in members for event in member.all("revoked", "lost") if event["t"] > began)
+    report(group.library, "commits resume after the coordinator is killed", pauses, partitions_lost=lost)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--protocol", choices=["consumer", "classic"], default="consumer")
+    parser.add_argument("--rounds", type=int, default=10)
+    parser.add_argument("libraries", nargs="*", default=["java", "confluent"])
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = Cluster(pathlib.Path(directory))
+        try:
+            cluster.start()
+            for library in arguments.libraries:
+                for measure in (measure_changes, measure_kills):
+                    with Group(cluster, library, protocol=arguments.protocol) as group:
+                        measure(group, arguments.rounds)
+                with Group(cluster, library, protocol=arguments.protocol, commit="count") as group:
+                    measure_failovers(cluster, group, arguments.rounds)
+        finally:
+            cluster.end()
+
+
+if __name__ == "__main__":
+    main()
