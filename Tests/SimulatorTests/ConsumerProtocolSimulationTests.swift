@@ -9,7 +9,7 @@ import Testing
     private static var seeds: [UInt64] { ProcessInfo.processInfo.environment["MARTLET_SEEDS"] == nil ? Array(1...12) : SimulationTests.seeds }
 
     private static let mutants: [(Mutant, String)] = [
-        (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "epoch"),
+        (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "an epoch is reused"),
         (.waitingMemberForgotten, "does not converge"), (.staleMemberEpochCommits, "a stale commit is accepted"),
         (.staleAssignmentInstalled, "does not fit the group"), (.newTopicUnmatched, "does not converge: matched-"),
     ]

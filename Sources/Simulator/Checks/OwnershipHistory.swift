@@ -13,20 +13,24 @@ final class OwnershipHistory {
         var epoch: Int32
         var sentAt: Int64
         var receivedAt: Int64
+        /// Whether the group's epochs must keep rising even if it becomes empty.
+        var isLasting: Bool
     }
 
     let offsets: GroupHistory
     /// The assignor that all members of the consumer protocol name.
     let assignor: String
+    private let migrates: Bool
     /// The running consumers, by client.
     var views: [Int: ConsumerView] = [:]
     private var holdings: [ConsumedPartition: Holding] = [:]
     /// The newest ConsumerGroupDescribe response, and when its request was sent.
     private(set) var description: (group: ConsumerGroupDescribeResponse.DescribedGroup, sentAt: Int64)?
 
-    init(name: String, assignor: String, places: [PartitionPlace]) {
+    init(name: String, assignor: String, migrates: Bool, places: [PartitionPlace]) {
         offsets = GroupHistory(name: name, places: places)
         self.assignor = assignor
+        self.migrates = migrates
     }
 
     var name: String { offsets.name }
@@ -57,7 +61,8 @@ final class OwnershipHistory {
         // A response that was delayed for this long may be outdated.
         guard !view.mayBeRemoved(in: world) else { return }
         for partition in gained { try checkGain(of: partition, by: view, sentAt: sentAt, world) }
-        let holding = Holding(client: view.client, epoch: view.epoch, sentAt: sentAt, receivedAt: world.queue.now)
+        let holding = Holding(
+            client: view.client, epoch: view.epoch, sentAt: sentAt, receivedAt: world.queue.now, isLasting: !migrates && offsets.isAnchored)
         for partition in partitions { holdings[partition] = holding }
     }
 
@@ -70,10 +75,9 @@ final class OwnershipHistory {
             }
             other.displacedBy = other.displacedBy ?? (view.name, world.queue.now)
         }
-        // An empty group begins its epochs again when it changes its protocol, so compare only what happened while this member was there.
-        guard let last = holdings[partition], last.client != view.client, let admittedAt = view.admittedAt, admittedAt < last.sentAt,
-            last.receivedAt < sentAt
-        else { return }
+        guard let last = holdings[partition], last.client != view.client, last.receivedAt < sentAt else { return }
+        // An empty group begins its epochs again if it has no offsets or changes its protocol. It was not empty while this member was in it.
+        guard last.isLasting || view.admittedAt ?? .max < last.sentAt else { return }
         guard view.epoch > last.epoch else {
             throw failure("an epoch is reused: \(view.name) gets \(partition) in \(view.epoch), client \(last.client) had it in \(last.epoch)")
         }

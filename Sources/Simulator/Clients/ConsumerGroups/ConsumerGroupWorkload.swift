@@ -5,7 +5,7 @@ import Replication
 
 /// Which group protocols the members of a group use.
 enum ProtocolMix: Sendable {
-    /// Only the consumer protocol (KIP-848).
+    /// Only the consumer protocol (KIP-848). From time to time all members leave.
     case consumer
     /// A member picks either one each time it starts.
     case mixed
@@ -13,6 +13,8 @@ enum ProtocolMix: Sendable {
     case rolling
 
     static func all(forSeed seed: UInt64) -> [ProtocolMix] { [.consumer, seed / 8 % 3 == 2 ? .mixed : .rolling] }
+
+    func isShutDown(at time: Int64) -> Bool { self == .consumer && time / 1_000_000_000 % 7 == 6 }
 
     /// nil if either protocol will do.
     func wantsClassic(at time: Int64) -> Bool? {
@@ -80,10 +82,11 @@ final class ConsumerGroupWorkload: SimulatedClient {
     private func start(_ world: SimulatedWorld) {
         for (number, mix) in world.profile.traffic.groups.consumerGroups.enumerated() {
             let assignor = ["uniform", "uniform", "range", "roundrobin"].randomElement(using: &random) ?? "uniform"
-            let history = OwnershipHistory(name: "consumers-\(number)", assignor: assignor, places: world.places)
+            let history = OwnershipHistory(name: "consumers-\(number)", assignor: assignor, migrates: mix != .consumer, places: world.places)
+            let staticChance = random.chance(0.5) ? 0.5 : 0
             var processes: [ConsumerProcess] = []
             for _ in 0..<Self.members {
-                let isStatic = random.chance(0.25)
+                let isStatic = random.chance(staticChance)
                 world.add { index, _ in
                     let process = ConsumerProcess(
                         index: index, history: history, mix: mix, isStatic: isStatic, nodes: world.nodes.count, random: random.fork())

@@ -68,7 +68,8 @@ final class ConsumerProcess: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         guard !isRetired else { return }
         defer { world.wake(index, after: Int64.random(in: 1...Self.stepMax, using: &random)) }
-        guard world.queue.now >= quietUntil else { return }
+        let isShutDown = !finishing && mix.isShutDown(at: world.queue.now)
+        guard world.queue.now >= quietUntil, member != nil || !isShutDown else { return }
         let member = self.member ?? start(world)
         links.step(world, mayHangUp: !finishing)
         member.view.noteHangUp(at: links.hungUpAt)
@@ -77,7 +78,7 @@ final class ConsumerProcess: SimulatedClient {
         defer { link?.flush(world) }
         if !finishing {
             let isOutdated = mix.wantsClassic(at: world.queue.now).map { $0 != member.isClassic } ?? false
-            if random.chance(isOutdated ? 0.02 : 0.002) { return stop(member, link, world) }
+            if isShutDown || random.chance(isOutdated ? 0.02 : 0.002) { return stop(member, link, world) }
             if random.chance(0.001) { return pause(for: .random(in: 1...5_000_000_000, using: &random), world) }
         }
         member.step(link, world)
@@ -114,7 +115,7 @@ final class ConsumerProcess: SimulatedClient {
 
     /// Leaves the group, or crashes with or without closing its connections.
     private func stop(_ member: any SimulatedGroupProtocol, _ link: ClientLink?, _ world: SimulatedWorld) {
-        let leaves = link != nil && member.view.admittedAt != nil && random.chance(0.8)
+        let leaves = link != nil && member.view.admittedAt != nil && random.chance(0.9)
         exit(world)
         if let link, leaves {
             member.leave(link, world)

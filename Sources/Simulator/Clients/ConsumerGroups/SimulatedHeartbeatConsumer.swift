@@ -96,7 +96,7 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         request.instanceId = view.instance
         request.memberEpoch = view.instance != nil && process.random.chance(0.8) ? -2 : -1
         link.ask(request, 1...1, world) { [history = process.history] (response, _) throws(SimulationFailure) in
-            guard let code = response?.errorCode, code != .none, code != .unknownMemberId, !code.isOfCoordinator else { return }
+            guard let code = response?.errorCode, ![.none, .unknownMemberId, .groupIdNotFound].contains(code), !code.isOfCoordinator else { return }
             throw history.failure("a fatal error: leaving returns \(code)")
         }
     }
@@ -219,7 +219,7 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
     }
 
     private func noteCoverage(of assigned: Set<ConsumedPartition>, waited: Int64, _ world: SimulatedWorld) {
-        if waited > 300_000_000, world.isCalm || world.profile.faultPause == nil { world.saw(.heldHeartbeatAssigned) }
+        if waited > 100_000_000, world.isCalm { world.saw(.heldHeartbeatAssigned) }
         let initial = Set(process.history.offsets.places.map(\.topicID))
         if assigned.contains(where: { !initial.contains($0.topic) }) { world.saw(.matchedTopicAssigned) }
     }
