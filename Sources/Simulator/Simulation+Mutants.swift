@@ -306,7 +306,9 @@ extension Simulation {
             quiet(&profile, nodes: 1)
             profile.producePause = .milliseconds(500)
             // An assignment must take long enough for the group to change meanwhile.
-            if mutant == .staleAssignmentInstalled { (profile.limits.groups.inlineAssignmentMax, profile.syncMax) = (0, .milliseconds(100)) }
+            if mutant == .staleAssignmentInstalled {
+                (profile.limits.groups.inlineAssignmentMax, profile.syncMax) = (0, .milliseconds(100))
+            }
             profile.traffic.groups.consumerGroups = mutant == .migrationForgetsOwners ? [.rolling, .rolling] : [.consumer]
         default: break
         }

@@ -6,7 +6,9 @@ import Testing
 
 /// Groups of the consumer protocol (KIP-848) with few other clients, so that many seeds are cheap.
 @Suite struct ConsumerProtocolSimulationTests {
-    private static var seeds: [UInt64] { ProcessInfo.processInfo.environment["MARTLET_SEEDS"] == nil ? Array(1...12) : SimulationTests.seeds }
+    private static var seeds: [UInt64] {
+        ProcessInfo.processInfo.environment["MARTLET_SEEDS"] == nil ? Array(1...12) : SimulationTests.seeds
+    }
 
     private static let mutants: [(Mutant, String)] = [
         (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "an epoch is reused"),

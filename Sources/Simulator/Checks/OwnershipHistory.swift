@@ -79,7 +79,8 @@ final class OwnershipHistory {
         // An empty group begins its epochs again if it has no offsets or changes its protocol. It was not empty while this member was in it.
         guard last.isLasting || view.admittedAt ?? .max < last.sentAt else { return }
         guard view.epoch > last.epoch else {
-            throw failure("an epoch is reused: \(view.name) gets \(partition) in \(view.epoch), client \(last.client) had it in \(last.epoch)")
+            throw failure(
+                "an epoch is reused: \(view.name) gets \(partition) in \(view.epoch), client \(last.client) had it in \(last.epoch)")
         }
         world.saw(.partitionHandedOver)
     }
@@ -103,7 +104,9 @@ final class OwnershipHistory {
         }
         let targets = group.members.map { $0.targetAssignment.partitions }
         for (what, lists) in [("assignments", group.members.map { $0.assignment.partitions }), ("targets", targets)] {
-            guard Set(lists.joined()).count == lists.joined().count else { throw failure("two owners: it is described with the \(what) \(lists)") }
+            guard Set(lists.joined()).count == lists.joined().count else {
+                throw failure("two owners: it is described with the \(what) \(lists)")
+            }
         }
         guard group.assignmentEpoch == group.groupEpoch else { return }
         // Look only at the initial topics, which never change.

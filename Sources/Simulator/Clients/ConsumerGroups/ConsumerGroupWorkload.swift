@@ -82,7 +82,8 @@ final class ConsumerGroupWorkload: SimulatedClient {
     private func start(_ world: SimulatedWorld) {
         for (number, mix) in world.profile.traffic.groups.consumerGroups.enumerated() {
             let assignor = ["uniform", "uniform", "range", "roundrobin"].randomElement(using: &random) ?? "uniform"
-            let history = OwnershipHistory(name: "consumers-\(number)", assignor: assignor, migrates: mix != .consumer, places: world.places)
+            let history = OwnershipHistory(
+                name: "consumers-\(number)", assignor: assignor, migrates: mix != .consumer, places: world.places)
             let staticChance = random.chance(0.5) ? 0.5 : 0
             var processes: [ConsumerProcess] = []
             for _ in 0..<Self.members {
@@ -108,7 +109,8 @@ final class ConsumerGroupWorkload: SimulatedClient {
                     { image in
                         let partitions = [PartitionRecord(group: image.nextGroup, replicas: replicas)]
                         guard let topic = image.topics[name] else {
-                            return MetadataDecision([.createTopic(TopicRecord(name: name, id: id, partitions: partitions, configs: [:]))], ())
+                            return MetadataDecision(
+                                [.createTopic(TopicRecord(name: name, id: id, partitions: partitions, configs: [:]))], ())
                         }
                         guard let deletes else { return MetadataDecision([], ()) }
                         return MetadataDecision([deletes ? .deleteTopic(id: topic.id) : .addPartitions(topic: topic.id, partitions)], ())
@@ -162,10 +164,14 @@ final class ConsumerGroupWorkload: SimulatedClient {
     }
 
     /// Why the group has not converged; nil if every subscribed partition has one subscriber as its owner, and nothing else is owned.
-    private func divergence(of history: OwnershipHistory, _ processes: [ConsumerProcess], since start: Int64, _ world: SimulatedWorld) -> String? {
+    private func divergence(of history: OwnershipHistory, _ processes: [ConsumerProcess], since start: Int64, _ world: SimulatedWorld)
+        -> String?
+    {
         let members = processes.compactMap(\.member)
         guard members.count == processes.count else { return "a member cannot start" }
-        if let member = members.first(where: { !$0.isSettled || $0.view.confirmedAt < start }) { return "\(member.view.name) does not settle" }
+        if let member = members.first(where: { !$0.isSettled || $0.view.confirmedAt < start }) {
+            return "\(member.view.name) does not settle"
+        }
         let image = world.committed(.metadata).metadata
         var expected = 0
         for topic in image.topicNamesInOrder.compactMap({ image.topics[$0] }) {

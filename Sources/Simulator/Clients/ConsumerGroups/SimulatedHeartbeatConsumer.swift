@@ -96,7 +96,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         request.instanceId = view.instance
         request.memberEpoch = view.instance != nil && process.random.chance(0.8) ? -2 : -1
         link.ask(request, 1...1, world) { [history = process.history] (response, _) throws(SimulationFailure) in
-            guard let code = response?.errorCode, ![.none, .unknownMemberId, .groupIdNotFound].contains(code), !code.isOfCoordinator else { return }
+            guard let code = response?.errorCode, ![.none, .unknownMemberId, .groupIdNotFound].contains(code), !code.isOfCoordinator else {
+                return
+            }
             throw history.failure("a fatal error: leaving returns \(code)")
         }
     }
@@ -167,7 +169,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
 
     // MARK: - Responses
 
-    private func handle(_ response: ConsumerGroupHeartbeatResponse, to open: OpenRequest, _ world: SimulatedWorld) throws(SimulationFailure) {
+    private func handle(_ response: ConsumerGroupHeartbeatResponse, to open: OpenRequest, _ world: SimulatedWorld) throws(SimulationFailure)
+    {
         switch response.errorCode {
         case .none: try accept(response, to: open, world)
         case .coordinatorLoadInProgress:
@@ -185,7 +188,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         }
     }
 
-    private func accept(_ response: ConsumerGroupHeartbeatResponse, to open: OpenRequest, _ world: SimulatedWorld) throws(SimulationFailure) {
+    private func accept(_ response: ConsumerGroupHeartbeatResponse, to open: OpenRequest, _ world: SimulatedWorld) throws(SimulationFailure)
+    {
         let (now, before, epochBefore) = (world.queue.now, view.assigned, view.epoch)
         guard response.memberEpoch > 0, response.heartbeatIntervalMs > 0 else {
             throw process.history.failure("\(view.name) gets epoch \(response.memberEpoch) and interval \(response.heartbeatIntervalMs)")
