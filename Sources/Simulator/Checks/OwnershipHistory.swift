@@ -76,7 +76,7 @@ final class OwnershipHistory {
             other.displacedBy = other.displacedBy ?? (view.name, world.queue.now)
         }
         guard let last = holdings[partition], last.client != view.client, last.receivedAt < sentAt else { return }
-        // An empty group begins its epochs again if it has no offsets or changes its protocol. It was not empty while this member was in it.
+        // An empty group restarts its epochs if it has no offsets or changes its protocol. It was not empty while this member was in it.
         guard last.isLasting || view.admittedAt ?? .max < last.sentAt else { return }
         guard view.epoch > last.epoch else {
             throw failure(
