@@ -15,8 +15,13 @@ final class GroupShardState {
     let memory: GroupMemory
     let mutant: Mutant?
     private let meter: RebalanceMeter
+    private let newestCatalog: () -> any GroupCatalog
 
-    init(settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory) {
+    init(
+        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory,
+        catalog: @escaping () -> any GroupCatalog
+    ) {
+        newestCatalog = catalog
         self.settings = settings
         self.limits = limits
         self.random = random
@@ -24,6 +29,9 @@ final class GroupShardState {
         self.meter = meter
         self.memory = memory
     }
+
+    /// The cluster's metadata as this node knows it. Replay never reads it.
+    var catalog: any GroupCatalog { newestCatalog() }
 
     /// Nil if the image does not have the group.
     func membership(of group: String) -> GroupMembership? { image.groups[group]?.membership }
@@ -38,6 +46,8 @@ final class GroupShardState {
         case .deleted: tallies[group] = nil
         // This record names no group.
         case .transactionEnded: break
+        // The group may be deleted.
+        case .history: break
         default: tallies[group, default: GroupTally()].note(change)
         }
         meter.note(change, of: group)
@@ -50,6 +60,7 @@ final class GroupShardState {
         self.image = image
         memory.count(image)
         if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
+        if mutant == .historyNotRebuilt { self.image.history = NameTable() }
     }
 
     /// This node no longer leads.
@@ -64,9 +75,11 @@ final class GroupShardState {
     private func noteUncopied(_ change: GroupRecord.Change, of group: String) {
         switch change {
         case .offsets, .offsetsRemoved, .deleted: uncopied?.note(group)
+        case .history: break
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
         case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break
+        case .consumer: break
         }
     }
 }

@@ -4,14 +4,15 @@ import { address, post } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, sentence, span, time, visible } from "./format.js";
 import { stateBadge } from "./groups.js";
-import { chart, record, series } from "./history.js";
+import { record } from "./history.js";
+import { lagChart, loadPastLag } from "./offset-history.js";
 import { lagMark, picture } from "./picture.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
 import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
 
 /** @param {string} group */
-const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be permanently deleted."), "Delete", async () => {
+const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be deleted. Its offset history can restore them while it is retained."), "Delete", async () => {
   const done = await post("delete-group", { group });
   location.assign(address("groups"));
   return done;
@@ -26,6 +27,17 @@ function course({ waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJ
   return `formed after ${span(joinMilliseconds)} with ${counted(members, "member")}, ${assigned}${last}`;
 }
 
+/** The same for a group of the consumer protocol.
+ * @param {Rebalance} rebalance */
+function reconciliation({ generation, waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
+  if (generation === undefined) return `in progress for ${span(joinMilliseconds)}, waiting for the target assignment`;
+  if (!members) return "the group was left without members";
+  const assigned = `assigned after ${span(joinMilliseconds)} to ${counted(members, "member")}`;
+  if (waitsFor) return `${assigned}; waiting for ${waitsFor.length ? `${waitsFor.join(", ")} to revoke partitions` : "members to take their partitions"}`;
+  if (syncMilliseconds === undefined) return `${assigned}; replaced before all members had reconciled`;
+  return `${assigned}; reconciled after another ${span(syncMilliseconds)}${members > 1 && lastToJoin ? `, last was ${lastToJoin}` : ""}`;
+}
+
 /** With the ids of members as short as in the picture.
  * @param {string} text */
 const brief = (text) => sentence(text.replace(/-[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{6}/g, "…"));
@@ -36,10 +48,10 @@ function story({ rebalances, advice }) {
   return [
     advice.map((text) => notice("warn", sentence(text))),
     h("ol.story", { tabindex: 0, "aria-label": "Rebalances, the newest first" }, rebalances.map((rebalance) => h("li", {},
-      h("strong", {}, rebalance.waitsFor ? "In progress " : `Generation ${rebalance.generation} `),
+      h("strong", {}, rebalance.waitsFor ? "In progress " : `${rebalance.type === "consumer" ? "Epoch" : "Generation"} ${rebalance.generation} `),
       muted(time(rebalance.begunAtMilliseconds)),
       rebalance.causes.map((cause, index) => h("p", {}, brief(`${index ? "then" : "because"} ${cause.words}`))),
-      h("p.muted", {}, brief(course(rebalance)))))),
+      h("p.muted", {}, brief((rebalance.type === "consumer" ? reconciliation : course)(rebalance)))))),
   ];
 }
 
@@ -53,33 +65,38 @@ function offsets({ partitions }) {
       { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag)] },
       { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
       { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
-      { head: "Member", cell: (row) => muted(row.member ? named(row.member) : "unassigned") },
+      { head: "Member", cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
     ]),
     pager,
   ];
 }
 
 /** @param {GroupPage} group @param {Fields} query */
-export const note = (group, query) => record(`lag ${query.name}`, group.lag);
+export function note(group, query) {
+  record(`lag ${query.name}`, group.lag);
+  loadPastLag(query);
+}
 
 /** @param {GroupPage} group @param {Fields} query */
 export function view(group, { name }) {
   const facts = [
     counted(group.members.length, "member"),
+    group.type === "consumer" && "consumer protocol",
     group.protocolType && group.protocolType !== "consumer" && `protocol ${group.protocolType}`,
     group.assignor && `assignor ${group.assignor}`,
-    group.generation && `generation ${group.generation}`,
+    group.generation && `${group.type === "consumer" ? "epoch" : "generation"} ${group.generation}`,
     `coordinated by node ${group.coordinator}`,
   ];
   return [
     heading(named(name), [stateBadge(group.state), " ", visible(facts.filter(Boolean).join(" · "))],
+      button("Offset history", () => location.assign(address("offset-history", { name }))),
       group.may.includes("Read") && button("Reset offsets", () => resetOffsets(name, group)),
       group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" })),
     heldBackCard(group.heldBack),
     h("div.split", {},
       card("Partition assignment", picture(group)),
       h("div.stack", {},
-        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), chart("Lag", series(`lag ${name}`))),
+        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), lagChart(name)),
         card("Rebalances", story(group)))),
     card("Offsets", offsets(group)),
   ];

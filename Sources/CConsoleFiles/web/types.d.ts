@@ -6,7 +6,8 @@ type Attributes = Record<string, string | number | boolean | undefined | ((event
 interface Shape { tag: string; attributes: Attributes; children: (Shape | string)[] }
 type Content = Shape | string | number | false | undefined | Content[];
 interface Column<Row> { head: string; cell: (row: Row) => Content; isNumber?: boolean }
-interface Sample { at: number; value: number }
+/** `isJoined`: a line leads to it, however long ago the sample before it was. */
+interface Sample { at: number; value: number; isJoined?: boolean }
 
 /** A module that shows a page. `note` hears each new state once; `view` may be called at any time. */
 interface PageModule {
@@ -49,20 +50,25 @@ interface FoundRecord {
 }
 interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
 
-interface GroupRow { name: string; state: string; topics?: string[]; lag?: number; members?: number }
+interface GroupRow { name: string; state: string; type: string; topics?: string[]; lag?: number; members?: number }
 interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number }
-interface Member { id: string; instance?: string; client: string; host: string }
-interface PartitionLag extends Place { committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string }
+interface Member { id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean }
+interface PartitionLag extends Place {
+  committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string; revoking?: boolean; nextMember?: string;
+}
 interface HeldBack extends Place { offset: number; producer: number; transaction?: string; openForMs?: number }
 interface Rebalance {
-  generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
+  type: string; generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
   syncMilliseconds?: number; members: number; waitsFor?: string[];
 }
 interface GroupPage {
-  state: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
+  state: string; type: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
   partitions: PartitionLag[]; lag?: number; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
 }
 interface PlannedOffset extends Place { committed?: number; new: number; note?: string }
+interface HistoryEntry { id: number; kind: string; isEvent: boolean; atMs: number; summary: string; author?: string }
+interface OffsetHistoryPage { entries: HistoryEntry[]; paging: Paging; retentionMs: number; hasOffsets: boolean; isReadOnly: boolean }
+interface PastLag { agoMs: number; lag: number }
 
 interface Transaction { id: string; state: string; producer: number; timeoutMs: number; startedAtMs?: number; openForMs?: number; partitions: string[] }
 interface TransactionsPage { open: Transaction[]; paging: Paging; heldBack: HeldBack[] }

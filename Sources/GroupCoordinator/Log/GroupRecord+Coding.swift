@@ -14,10 +14,12 @@ extension GroupRecord {
         case transactionalOffsets = 8
         case transactionEnded = 9
         case latestPendingOffsets = 10
+        case consumer = 11
+        case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order.
+    /// Version 3 added their write order, groups of the consumer protocol, and the offset history.
     static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
 
     package func encode(into writer: inout EntryWriter) {
@@ -44,6 +46,9 @@ extension GroupRecord {
             packed.begin(.memberReplaced, group)
             packed.text(old)
             packed.member(member)
+        case .consumer(let change):
+            packed.begin(.consumer, group)
+            packed.consumerChange(change)
         case .offsets(let changes, let time):
             packed.begin(.offsets, group)
             packed.offsets(changes, at: time)
@@ -51,6 +56,9 @@ extension GroupRecord {
             packed.begin(.offsetsRemoved, group)
             packed.partitions(partitions)
         case .deleted: packed.begin(.deleted, group)
+        case .history(let change):
+            packed.begin(.history, group)
+            packed.historyChange(change)
         case .transactionalOffsets(let changes, let transaction, let time):
             packed.begin(.transactionalOffsets, group)
             packed.transaction(transaction)
@@ -100,11 +108,13 @@ extension GroupRecord {
         case .memberReplaced:
             let old = try packed.text()
             change = .memberReplaced(old: old, with: try packed.member())
+        case .consumer: change = .consumer(try packed.consumerChange())
         case .offsets:
             let (changes, time) = try packed.offsets()
             change = .offsets(changes, at: time)
         case .offsetsRemoved: change = .offsetsRemoved(try packed.partitions())
         case .deleted: change = .deleted
+        case .history: change = .history(try packed.historyChange())
         case .transactionalOffsets:
             let transaction = try packed.transaction()
             let (changes, time) = try packed.offsets()

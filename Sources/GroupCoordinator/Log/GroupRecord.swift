@@ -21,12 +21,16 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case membersRemoved([String], at: WallTime)
         /// A static member rejoined under a new id without a rebalance. It keeps its assignment, and remains the group leader if it was.
         case memberReplaced(old: String, with: MemberImage)
+        /// A change to the members of a consumer group (KIP-848). The four cases above are those of a classic group.
+        case consumer(ConsumerChange)
         /// Commits offsets. Creates the group if it is new, as empty since `at`.
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.
         case offsetsRemoved([GroupPartition])
-        /// The group and its offsets are gone.
+        /// The group and its offsets are gone. Its offset history stays.
         case deleted
+        /// A change to the group's offset history. The group need not exist. Since feature level 10.
+        case history(OffsetHistoryChange)
         /// Offsets that take effect if their transaction commits. This case and the next require the feature level of transactions.
         case transactionalOffsets([OffsetChange], in: GroupTransaction, at: WallTime)
         /// A transaction marker. It applies to all groups of the shard, so the record names no group.

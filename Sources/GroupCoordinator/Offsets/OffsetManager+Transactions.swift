@@ -84,7 +84,9 @@ extension OffsetManager {
         if state.image.transactional.hasEnded(transaction) { return .producerFenced }
         let committer = Committer(
             member: request.memberId, instance: request.groupInstanceId, generation: request.generationId, client: client)
-        return memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now)
+        return memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now) {
+            request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
+        }
     }
 
     /// Pending offsets need room of their own, and keep it if the transaction commits.
@@ -110,6 +112,7 @@ extension OffsetManager {
                 let changes = commits ? pendingTable(of: name, by: transaction.producerID).changes : []
                 return (name: name, growth: offsetTable(of: name).growth(by: changes))
             }
+            if commits, !groups.isEmpty { history.noteChange(decision) }
             state.log(.transactionEnded(transaction, commits: commits, at: decision.wallTime), of: "", in: &decision)
             for (name, growth) in groups where state.image.transactional.open(of: transaction.producerID) == nil {
                 state.memory.addOffsets(growth, to: name, in: state.image)
