@@ -9,10 +9,10 @@ import Raft
 // The checks of the group coordinators.
 
 extension GroupImage {
-    fileprivate var classic: ClassicMembership {
+    fileprivate var classic: ClassicMembership? {
         switch membership {
         case .classic(let classic): classic
-        case .consumer: ClassicMembership()
+        case .consumer: nil
         }
     }
 }
