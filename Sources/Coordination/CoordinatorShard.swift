@@ -81,6 +81,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         deadline = nil
     }
 
+    /// Whether the shard has stopped, and all that it decided is in ``image``.
+    @inlinable public var hasStopped: Bool { isStopping && proposedCount == 0 }
+
     /// The number of proposed decisions that are not yet committed.
     @inlinable public var proposedCount: Int { leadership?.proposed.count ?? 0 }
 

@@ -15,6 +15,7 @@ package final class NodeCore: CoreBody {
     let coordinators: CoordinatorHost
     let publisher: TopicPublisher
     let selfRepair: SelfRepair
+    let recoverySteps: RecoverySteps
     /// Nil except on the home core.
     let diskWatch: DiskWatch?
     private let steering: ReplicaSteering
@@ -42,6 +43,7 @@ package final class NodeCore: CoreBody {
         diskWatch = isHome ? DiskWatch(context) : nil
         selfRepair = SelfRepair(context, at: now)
         publisher = TopicPublisher(context, features: features)
+        recoverySteps = RecoverySteps(context)
         coordinators = CoordinatorHost(context, opener: opener)
         partitions = PartitionHost(
             context, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers, archive: archive)
@@ -83,6 +85,9 @@ package final class NodeCore: CoreBody {
             archive,
             store.map { OffsetExporter(context, store: $0) },
             publisher,
+            recoverySteps,
+            isHome ? RecoveryPointTaker(context) : nil,
+            ArchiveAuditor(context, features: features),
             MemoryReporter(context),
             isHome ? FirstUserLog(node) : nil,
             HealthWatch(context),

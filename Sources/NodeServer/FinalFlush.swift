@@ -17,10 +17,11 @@ struct FinalFlush {
         (self.node, self.logger, timeLeft) = (node, logger, node.configuration.limits.archive.stopFlushMax)
     }
 
-    /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload.
+    /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload. A single
+    /// node flushes too, because it may be unable to take a recovery point once its transaction coordinators have stopped.
     mutating func flushCluster() async {
         let peers = node.nodes.living
-        if !peers.isEmpty, node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
+        if node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
     }
 
     /// Uploads the last records of the partitions that this node still leads.

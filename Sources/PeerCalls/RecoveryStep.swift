@@ -10,7 +10,7 @@ package enum RecoveryStep: Hashable, Sendable {
     case releaseCommits
     /// Leaders prove that they still lead in the term that they reported. What they reported was therefore up to date.
     case confirmLeadership
-    /// Partitions upload their records up to the marks. It succeeds for those whose manifests list them all.
+    /// Partitions upload their records up to the marks. Those that can upload report how far their manifests reach.
     case upload
     /// Partitions learn that the point is in the archive.
     case notePublished

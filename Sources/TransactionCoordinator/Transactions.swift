@@ -57,6 +57,7 @@ package final class Transactions: CoordinatorLogic {
     var expiryAt = Instant.distantFuture
     /// Counted since this node became the leader.
     package private(set) var tally = TransactionTally()
+    package private(set) lazy var commitHold = CommitHold(self)
     /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
@@ -123,6 +124,7 @@ package final class Transactions: CoordinatorLogic {
         let unanswered = waiting.inOrder.flatMap(\.value)
         waiting = NameTable()
         for one in unanswered { one.fail(error) }
+        commitHold.resign(error)
         image = TransactionsImage()
         memory.removeAll()
         tally = TransactionTally()
@@ -136,11 +138,12 @@ package final class Transactions: CoordinatorLogic {
     }
 
     package var nextDeadline: Instant? {
-        let next = min(expiryAt, retryAt ?? .distantFuture, timeouts.nextTime ?? .distantFuture)
+        let next = min(expiryAt, retryAt ?? .distantFuture, timeouts.nextTime ?? .distantFuture, commitHold.deadline ?? .distantFuture)
         return next == .distantFuture ? nil : next
     }
 
     package func timePassed(topics: any TopicView, _ decision: inout TransactionDecision) {
+        commitHold.timePassed(&decision)
         resendMarkers(&decision)
         abortLate(&decision)
         forgetIdle(&decision)

@@ -61,7 +61,7 @@ final class ArchiveUploader: CoreService {
             enqueue(archived, at: now, access)
         }
         let reports = archived.filter(\.isLeading).compactMap { partition in
-            partition.archiveReport.map { (topic: partition.settings.place.topic, report: $0) }
+            partition.archiveReport.map { (topic: partition.settings.topicName, report: $0) }
         }
         context.node.gateway.archive.note(reports, ofCore: context.index)
     }

@@ -39,6 +39,10 @@ struct PeerHandlers: Sendable {
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
+        table.add(RecoveryStepCall.self) { runRecoveryStep($0, respond: $2) }
+        table.add(RecoveryOffsetsCall.self) { call, _, respond in
+            cores[owner(of: call.shard)].post { $0.recoverySteps.sendOffsets(call, respond: respond) }
+        }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
@@ -113,6 +117,17 @@ struct PeerHandlers: Sendable {
         cores[owner(of: call.group)].post { core in
             guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
             RepairSource(partition).respond(to: call.request, of: peer, done: respond)
+        }
+    }
+
+    private func runRecoveryStep(_ call: RecoveryStepCall, respond: @escaping Respond<RecoveryStepCall>) {
+        let results = Answers<[RecoveryMark]>(count: cores.count)
+        for (index, inbox) in cores.enumerated() {
+            inbox.post { core in
+                core.recoverySteps.run(call) { marks in
+                    if let all = results.add(marks, at: index) { respond(all.flatMap { $0 }) }
+                }
+            }
         }
     }
 

@@ -69,7 +69,7 @@ extension PartitionSettings {
             },
             place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
         guard let origin = settings.archiveOrigin else { return }
-        place.topic = origin.topicName ?? topic.name
+        if let folder = origin.topicName { (place.topic, newName) = (folder, topic.name) }
         objects = origin.isReadOnly ? .borrowed : .adopted
         archive?.isReadOnly = origin.isReadOnly
         archive?.skipsGaps = origin.skipsGaps

@@ -58,7 +58,7 @@ final class TopicPublisher: CoreService {
     private func reportStalls(at now: Instant) {
         let backlogs = partitions.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
             PublishingStalls.Backlog(
-                group: $0.group, name: "\($0.settings.place.topic)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
+                group: $0.group, name: "\($0.settings.topicName)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
                 failure: pauses[$0.group]?.reason)
         }
         let problem = stalls.check(backlogs, limit: context.node.configuration.limits.publishingStallMax, at: now)
@@ -156,7 +156,7 @@ final class TopicPublisher: CoreService {
         let place = partition.settings.place
         context.environment.log(
             .warning,
-            "publishing \(place.topic)-\(place.partition) failed and will be retried from offset \(partition.publishing.publishedTo); some records may be delivered twice: \(reason)"
+            "publishing \(partition.settings.topicName)-\(place.partition) failed and will be retried from offset \(partition.publishing.publishedTo); some records may be delivered twice: \(reason)"
         )
     }
 }

@@ -63,9 +63,18 @@ package struct ArchiveLabel: Hashable, Sendable {
     /// Reads the footer of an object from the store. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package static func read(_ name: String, in store: any ObjectStore) throws -> ArchiveLabel {
-        var end = try store.readEnd(name, bytes: bytesUsual)
+        try read(name, withBytesBefore: 0, in: store).label
+    }
+
+    /// As ``read(_:in:)``, and requests some bytes before the footer too.
+    /// - Returns: also the whole object, if the response contained it.
+    package static func read(
+        _ name: String, withBytesBefore bytes: Int, in store: any ObjectStore
+    ) throws -> (label: ArchiveLabel, whole: ByteBuffer?) {
+        var end = try store.readEnd(name, bytes: bytes + bytesUsual)
         if let count = byteCount(endOf: end), count > end.readableBytes { end = try store.readEnd(name, bytes: count) }
-        return try ArchiveLabel(endOf: end)
+        let label = try ArchiveLabel(endOf: end)
+        return (label, Int64(end.readableBytes - (byteCount(endOf: end) ?? 0)) == label.segment.size ? end : nil)
     }
 
     /// The footer size that the last four bytes declare, or nil if it is not plausible.

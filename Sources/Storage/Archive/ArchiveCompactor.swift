@@ -44,9 +44,10 @@ package final class ArchiveCompactor {
 
     private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
         let (youngest, archive, arrivals) = (compaction.youngest(at: now), partition.image.archive, partition.image.arrivals)
+        let limit = min(stableOffset, PartitionRecovery(partition: partition).compactionLimit)
         return archive.segments.prefix { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrivals.time(below: segment.endOffset) ?? -1
-            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= stableOffset
+            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= limit
         }
     }
 

@@ -131,16 +131,16 @@ enum ArchivingCommand: PartitionCommand {
         guard !partition.image.archive.isRestored, partition.log.endOffset <= snapshot.endOffset else { return true }
         partition.log.restart(at: snapshot.endOffset)
         partition.log.adoptEpochs(snapshot.epochs, from: snapshot.image.logStart(onNodes: snapshot.startOffset))
-        var markers = restored.markers
+        var rest = restored.batches
         var batches = CommittedBatches()
         do throws(RecordsError) {
-            while markers.readableBytes > 0 {
-                let marker = try RecordBatch(parsing: markers)
-                batches.append(marker.bytes, of: entry)
-                markers.moveReaderIndex(forwardBy: marker.header.sizeInBytes)
+            while rest.readableBytes > 0 {
+                let batch = try RecordBatch(parsing: rest)
+                batches.append(batch.bytes, of: entry)
+                rest.moveReaderIndex(forwardBy: batch.header.sizeInBytes)
             }
         } catch {
-            violated("an entry must hold the valid transaction markers that its leader created: \(error)")
+            violated("an entry must hold the valid batches that its leader restored: \(error)")
         }
         guard batches.write(to: partition) else { return false }
         partition.image = snapshot.image

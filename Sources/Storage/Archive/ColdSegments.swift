@@ -150,7 +150,9 @@ package final class ColdSegments {
             let environment = partition.environment
             removeFiles(of: cache.insert(copy, of: key.group, at: environment.clock.now), on: environment.retrievalLane)
             (failures[key], lastFailureCause) = (nil, nil)
-        case .missing: noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
+        case .missing:
+            PartitionRecovery(partition: partition).noteMissedByRead(key.segment.name)
+            noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
         case .damaged(let cause): noteFailure(of: key, in: partition, .corrupt(cause), isDefect: true)
         case .failed(let error): noteFailure(of: key, in: partition, error, isDefect: false)
         }

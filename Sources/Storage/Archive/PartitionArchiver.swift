@@ -32,6 +32,7 @@ package final class PartitionArchiver {
     private let manifest: ManifestUpdater
     private let tidier: ArchiveTidier
     private let merger: ArchiveMerger
+    private lazy var restorer = PartitionRestorer(partition)
     package let compactor: ArchiveCompactor
     /// A restore, a step of a compaction or a merge is running. Each changes the list of objects, so they exclude each other.
     private var isRewriting = false
@@ -65,11 +66,12 @@ package final class PartitionArchiver {
 
     private var trouble: String? {
         guard partition.environment.archive != nil else { return Self.withoutArchive }
-        return uploadTrouble ?? compactor.backoff.trouble ?? tidier.backoff.trouble ?? merger.backoff.trouble
+        let background = compactor.backoff.trouble ?? tidier.backoff.trouble ?? merger.backoff.trouble
+        return uploadTrouble ?? partition.leadership?.missingObjects ?? background
     }
 
     /// Why records do not reach the archive.
-    private var uploadTrouble: String? { backoff.trouble ?? obstacle ?? uploads.backoff.trouble ?? manifest.backoff.trouble }
+    package var uploadTrouble: String? { backoff.trouble ?? obstacle ?? uploads.backoff.trouble ?? manifest.backoff.trouble }
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.written?.extent.end : partition.archiveEnd }
@@ -140,37 +142,10 @@ package final class PartitionArchiver {
 
     // MARK: - Restoring
 
-    /// Scans what an earlier cluster archived, and proposes that the partition begins with it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, now) = (partition.settings.place, partition.environment.clock.wallTime.milliseconds)
-        let (mutant, level) = (partition.mutant, partition.replica.featureLevel)
-        let abortedMax = level >= FeatureLevel.abortIndex ? partition.limits.recordLog.abortedPerSegment : .max
-        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
-            do throws(StorageError) {
-                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)
-                let needed = restored.snapshot.image.featureLevel
-                guard needed <= level else {
-                    throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
-                }
-                return .success(restored.encoded)
-            } catch {
-                return .failure(error)
-            }
-        } done: { [self] restored in
-            guard partition.leadership?.epoch == epoch else { return done() }
-            switch restored {
-            case .success(let encoded):
-                backoff.succeeded()
-                partition.proposeQuietly(ArchivingCommand.restore(encoded)) { [self] in
-                    // The partition has accepted no records yet, so none are in flight.
-                    partition.leadership?.nextOffset = partition.log.endOffset
-                    partition.leadership?.seenByRetention = partition.log.endOffset
-                    done()
-                }
-            case .failure(let error):
-                backoff.failed(error.cause, in: partition)
-                done()
-            }
+        restorer.run(from: store, epoch: epoch) { [self] failure in
+            if let failure { backoff.failed(failure.cause, in: partition) } else { backoff.succeeded() }
+            done()
         }
     }
 }

@@ -87,7 +87,7 @@ package final class SegmentRepairs {
         if places.count > 1 { text += "; \(places.count) damaged places in all" }
         let remedy =
             if damage.hasNoHealthyCopy {
-                "restore the file from a backup, or have consumers seek to offset \(damage.offsets.upperBound) of \(place.topic)-\(place.partition); "
+                "restore the file from a backup, or have consumers seek to offset \(damage.offsets.upperBound) of \(repair.partition.settings.topicName)-\(place.partition); "
                     + "deleting the records before that offset also ends this problem"
             } else if let trouble = repair.trouble {
                 "the repair is retried, but has failed so far (\(trouble)); if that does not change, replace this node's disk"

@@ -40,6 +40,7 @@ package final class Partition {
     package var retention: PartitionRetention { PartitionRetention(partition: state) }
     package var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
     package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
+    package var recovery: PartitionRecovery { PartitionRecovery(partition: state) }
     package var inspector: PartitionInspector { PartitionInspector(partition: state) }
 
     /// nil if the partition does not use tiered storage.

@@ -56,6 +56,12 @@ final class PartitionLeadership {
     /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can
     /// be read.
     var seenByRetention: Int64
+    /// The last stable offset of the newest recovery point that this leader knows to be in the archive.
+    var recoveryStableOffset: Int64 = 0
+    /// Archived objects that a read has not found, until the next audit.
+    var missedObjects: [ArchivedName] = []
+    /// What the last audit found to be missing from the archive.
+    var missingObjects: String?
     var rolls = SharedRolls()
     var compaction = CompactionAgreement.Reports()
     /// The log end when the leadership began.

@@ -29,6 +29,10 @@ package struct PartitionSettings: Hashable, Sendable {
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place: ArchivePlace
     package var objects = Objects.own
+    /// Set if the topic was restored under another name than ``place`` has.
+    package var newName: String?
+
+    package var topicName: String { newName ?? place.topic }
 
     /// How long a segment stays active. `max.compaction.lag.ms` caps it, because the active segment is never compacted.
     package var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }

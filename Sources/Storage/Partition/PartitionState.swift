@@ -43,7 +43,7 @@ final class PartitionState {
     }
 
     /// For log lines.
-    var name: String { "partition \(settings.place.topic)-\(settings.place.partition)" }
+    var name: String { "partition \(settings.topicName)-\(settings.place.partition)" }
 
     // MARK: - Offsets
 

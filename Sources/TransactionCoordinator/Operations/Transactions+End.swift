@@ -22,11 +22,11 @@ extension Transactions {
         // With the current epoch, an abort is for the next transaction even if that has no participants yet.
         let abortsNext = raisesEpoch && !commits && (known.endedAs == nil || mutant != .abortAfterCommitRejected)
         if isOpen(name, known) || abortsNext, !isRepeated {
-            guard known.endedAs == nil else {
-                return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
-                    transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
-                }
+            let retry: (Transactions, inout TransactionDecision) -> Void = { transactions, decision in
+                transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
             }
+            guard known.endedAs == nil else { return afterOutcome(of: name, reply: reply, decision, perform: retry) }
+            if commits, commitHold.parks(reply: reply, perform: retry) { return }
             return end(known, name, commits: commits, raisesEpoch: raisesEpoch, reply, &decision)
         }
         switch known.phase {

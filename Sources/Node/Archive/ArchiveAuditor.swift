@@ -1,0 +1,100 @@
+import Environment
+import Gateway
+import RecordLog
+import Storage
+
+/// Checks that the objects of the partitions that this core leads are still in the store, and reports those that are not.
+///
+/// It checks one partition at a time: soon after it has become its leader, then at the audit interval, and at once when a read has missed
+/// an object. It lists the partition's objects, and requests by name only those that the listing lacks.
+final class ArchiveAuditor: CoreService {
+    private struct Audit {
+        var due: Instant
+        var missing: [ArchivedName] = []
+    }
+
+    private static let interval: Duration = .seconds(1)
+    /// The wait before a leader's first audit, and after one that could not reach the store.
+    private static let firstPause: Duration = .seconds(60)
+    /// The wait between audits while objects are missing.
+    private static let missingPause: Duration = .seconds(10)
+    /// How many of the following partitions an audit considers when it ends. The others wait for the next turn.
+    private static let lookAhead = 100
+
+    private let context: CoreContext
+    private let features: PartitionFeatures
+    private var audits: [RaftGroupID: Audit] = [:]
+    private var next = Instant.origin
+    private var isRunning = false
+    private var reported: String?
+
+    init(_ context: CoreContext, features: PartitionFeatures) { (self.context, self.features) = (context, features) }
+
+    private var auditInterval: Duration { context.node.configuration.limits.archive.auditInterval }
+
+    func turn(at now: Instant) -> Instant? {
+        guard features.usesArchive || !audits.isEmpty, let store = context.environment.archive else { return nil }
+        guard now >= next else { return next }
+        next = now + Self.interval
+        let led = context.engine.archived.filter(\.isLeading)
+        let first = Audit(due: now + min(Self.firstPause, auditInterval))
+        audits = Dictionary(uniqueKeysWithValues: led.map { ($0.group, audits[$0.group] ?? first) })
+        report(led)
+        startNext(of: led[...], in: store)
+        return next
+    }
+
+    /// Audits the partitions that are due, one after another.
+    private func startNext(of partitions: ArraySlice<Partition>, in store: any ObjectStore) {
+        let now = context.environment.clock.now
+        let rest = partitions.drop { now < audits[$0.group]?.due ?? .distantFuture && $0.recovery.missedByReads.isEmpty }
+        guard !isRunning, let partition = rest.first else { return }
+        let (group, place, objects) = (partition.group, partition.settings.place, partition.recovery.objects)
+        let suspects = Set(partition.recovery.takeMissedByReads() + (audits[group]?.missing ?? []))
+        let later = rest.dropFirst().prefix(Self.lookAhead).map(\.group)
+        isRunning = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Result<[ArchivedName], any Error> in
+            Result {
+                // A listing may also show an object that is gone.
+                let listed = objects.isEmpty ? [] : Set(try place.listObjects(in: store)).subtracting(suspects)
+                return try place.findMissing(among: objects.filter { !listed.contains($0) }, in: store)
+            }
+        } done: { [weak self] result in
+            guard let self else { return }
+            isRunning = false
+            note(result, of: group, place)
+            startNext(of: later.compactMap { self.context.engine.partition($0) }[...], in: store)
+        }
+    }
+
+    private func note(_ result: Result<[ArchivedName], any Error>, of group: RaftGroupID, _ place: ArchivePlace) {
+        let now = context.environment.clock.now
+        switch result {
+        case .success(let missing):
+            audits[group]?.missing = missing
+            audits[group]?.due = now + (missing.isEmpty ? auditInterval : min(Self.missingPause, auditInterval))
+        case .failure(let error):
+            context.environment.log(.warning, "cannot check that the objects under \(place.prefix) exist: \(error)")
+            audits[group]?.due = now + min(Self.firstPause, auditInterval)
+        }
+    }
+
+    private func report(_ led: [Partition]) {
+        var texts: [String] = []
+        for partition in led {
+            // Retention or compaction may have removed an object during its audit.
+            let missing = (audits[partition.group]?.missing ?? []).filter(partition.recovery.has)
+            let text = missing.first.map { first in
+                "\(partition.name) lacks \(missing.count) of its archived objects, beginning with \(partition.settings.place.name(of: first))"
+            }
+            partition.recovery.noteMissingObjects(text)
+            if let text { texts.append(text) }
+        }
+        let text = texts.first.map { $0 + (texts.count > 1 ? ", and \(texts.count - 1) more partitions lack objects" : "") }
+        guard text != reported else { return }
+        reported = text
+        if let text { context.environment.log(.error, text) }
+        let remedy = "run `martlet archive verify`, and put the objects back or delete the records up to the end of the gap"
+        context.node.problems.set("archive objects \(context.index)", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
+    }
+}

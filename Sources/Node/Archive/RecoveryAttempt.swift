@@ -1,0 +1,244 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import NIOCore
+import PeerCalls
+import Raft
+import RecordLog
+import Replication
+
+/// One attempt of the controller to take a recovery point and to publish it. Dropping the object cancels it.
+///
+/// While commits are held, it reads first the groups' offsets and then the partitions' ends. It confirms only afterwards that these came
+/// from the current leaders, which keeps the hold short and lets idle Raft groups sleep if nothing has changed.
+final class RecoveryAttempt {
+    /// What the attempt waits for, or why it has failed.
+    private(set) var status = "it has just begun"
+    /// A partition that the attempt waits for has no leader, or cannot upload.
+    private(set) var isBlocked = false
+
+    private let context: CoreContext
+    private let store: OwnedArchive
+    private let number: UInt64
+    private let published: RecoveryPoint?
+    private let done: (RecoveryPoint?) -> Void
+    private let topics: [TopicRecord]
+    private let transactionShards: [RecoveryMark]
+    private let groupShards: [RecoveryMark]
+    private let partitions: [RecoveryMark]
+    /// The leaders when the attempt began.
+    private var leaders: [RaftGroupID: NodeID] = [:]
+    /// What the leaders have reported.
+    private var marks: [RaftGroupID: RecoveryMark] = [:]
+    private var point = RecoveryPoint()
+    private var isHolding = false
+
+    private static let responseMax: Duration = .seconds(5)
+    private static let holdPause: Duration = .milliseconds(2)
+    private static let uploadPauses: ClosedRange<Duration> = .milliseconds(20)...Duration.seconds(1)
+
+    /// - Parameters:
+    ///   - published: the point in the archive, if this controller wrote it.
+    ///   - done: gets the point that is in the archive now; nil if the attempt has failed.
+    init(
+        _ number: UInt64, after published: RecoveryPoint?, _ context: CoreContext, store: OwnedArchive,
+        done: @escaping (RecoveryPoint?) -> Void
+    ) {
+        (self.number, self.published, self.context, self.store, self.done) = (number, published, context, store, done)
+        let image = context.gateway.metadata
+        let all = image.topicNamesInOrder.compactMap { image.topics[$0] }
+        topics = all.filter(\.uploadsRecords)
+        transactionShards = (image.transactionShards?.groups ?? []).map { RecoveryMark(group: $0) }
+        groupShards = (image.shards?.groups ?? []).map { RecoveryMark(group: $0) }
+        partitions = topics.flatMap(\.partitions).map { RecoveryMark(group: $0.group) }
+        point.clusterID = "\(image.clusterID)"
+        point.otherTopics = all.filter { !$0.uploadsRecords && $0.origin?.isReadOnly != true }.map(\.idInArchive)
+    }
+
+    func begin() {
+        for mark in transactionShards + groupShards + partitions {
+            guard let leader = currentLeader(of: mark.group) else { return fail("\(name(of: mark.group)) has no leader") }
+            leaders[mark.group] = leader
+        }
+        isHolding = true
+        holdCommits()
+    }
+
+    // MARK: - Capturing
+
+    private func holdCommits() {
+        require(.holdCommits, of: transactionShards, else: "cannot hold commits, or has a commit that does not finish") { attempt, held in
+            let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.node.configuration.mutant == .recoveryPointWithoutHold
+            guard isSettled else { return attempt.after(Self.holdPause) { $0.holdCommits() } }
+            attempt.captureOffsets()
+        }
+    }
+
+    private func captureOffsets() {
+        point.takenAt = context.environment.clock.wallTime.milliseconds
+        require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, _ in attempt.captureEnds() }
+    }
+
+    private func captureEnds() {
+        require(.captureEnds, of: partitions, else: "does not report its end") { attempt, _ in attempt.releaseCommits() }
+    }
+
+    private func releaseCommits() {
+        isHolding = false
+        require(.releaseCommits, of: reported(transactionShards), else: "did not hold its commits for long enough") { attempt, _ in
+            attempt.collectOffsets(of: attempt.reported(attempt.groupShards).filter { $0.value > 0 }[...])
+        }
+    }
+
+    /// One shard after another, so that the responses do not fill the queues between the nodes.
+    private func collectOffsets(of shards: ArraySlice<RecoveryMark>) {
+        guard let shard = shards.first?.group, let leader = leaders[shard] else { return confirm() }
+        send(RecoveryOffsetsCall(attempt: number, shard: shard, topics: topics.map(\.name)), to: leader) { attempt, response in
+            guard let bytes = response ?? nil else { return attempt.fail("\(attempt.name(of: shard)) does not send its offsets") }
+            do throws(ArchiveObjectError) {
+                attempt.point.offsets += try RecoveryPoint(decoding: bytes).offsets
+            } catch {
+                return attempt.fail("the offsets of \(attempt.name(of: shard)) cannot be read: \(error)")
+            }
+            attempt.collectOffsets(of: shards.dropFirst())
+        }
+    }
+
+    private func confirm() {
+        point.topics = topics.map { topic in
+            RecoveryPoint.Topic(name: topic.name, id: topic.idInArchive, ends: topic.partitions.map { marks[$0.group]?.value ?? 0 })
+        }
+        if var same = published {
+            same.takenAt = point.takenAt
+            // Even if a deposed leader has reported this, the point in the archive stays valid.
+            if same == point { return finish(with: published) }
+        }
+        require(.confirmLeadership, of: reported(transactionShards + groupShards + partitions), else: "has changed its leader") {
+            attempt, _ in
+            attempt.awaitUploads(of: attempt.reported(attempt.partitions), pause: Self.uploadPauses.lowerBound)
+        }
+    }
+
+    // MARK: - Publishing
+
+    private func awaitUploads(of waiting: [RecoveryMark], pause: Duration) {
+        ask(.upload, of: waiting, at: currentLeader) { attempt, results in
+            let image = attempt.context.gateway.metadata
+            let ended = attempt.topics.filter { image.topics[$0.name]?.id != $0.id || image.topics[$0.name]?.uploadsRecords == false }
+            let reached = Dictionary(results.map { ($0.group, $0.value) }) { first, _ in first }
+            let gone = Set(ended.flatMap(\.partitions).map(\.group))
+            // A topic that was deleted, or that uploads no more, may never reach the point.
+            for topic in ended where attempt.point.topics.contains(where: { $0.name == topic.name }) {
+                attempt.point.topics.removeAll { $0.name == topic.name }
+                attempt.point.otherTopics.append(topic.idInArchive)
+            }
+            let left = waiting.filter { !gone.contains($0.group) && reached[$0.group] ?? -1 < $0.value }
+            attempt.isBlocked = left.contains { reached[$0.group] == nil }
+            guard let first = left.first, attempt.context.node.configuration.mutant != .recoveryPointBeforeUpload else {
+                return attempt.publish()
+            }
+            attempt.status = "\(attempt.name(of: first.group)) has not uploaded its records"
+            attempt.after(pause) { $0.awaitUploads(of: left, pause: min(pause * 2, Self.uploadPauses.upperBound)) }
+        }
+    }
+
+    private func publish() {
+        status = "the object store does not respond"
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store, point] _ -> ObjectStoreError? in
+            do throws(ObjectStoreError) {
+                try store.replace(RecoveryPoint.name(ownerEpoch: try store.confirm()), point.encoded)
+                return nil
+            } catch {
+                return error
+            }
+        } done: { [weak self] failure in
+            guard let self else { return }
+            if let failure { fail("\(failure)") } else { finish(with: point) }
+        }
+    }
+
+    private func finish(with point: RecoveryPoint?) {
+        // A leader that misses this learns of the next point.
+        ask(.notePublished, of: reported(partitions), at: currentLeader) { _, _ in }
+        done(point)
+    }
+
+    private func fail(_ why: String) {
+        status = why
+        if isHolding { ask(.releaseCommits, of: transactionShards, at: { leaders[$0] }) { _, _ in } }
+        isHolding = false
+        done(nil)
+    }
+
+    // MARK: - Requests
+
+    private func reported(_ groups: [RecoveryMark]) -> [RecoveryMark] { groups.compactMap { marks[$0.group] } }
+
+    private func currentLeader(of group: RaftGroupID) -> NodeID? { context.node.gateway.leaders.leader(of: group)?.node }
+
+    private func name(of group: RaftGroupID) -> String {
+        for topic in topics {
+            if let index = topic.partitions.firstIndex(where: { $0.group == group }) { return "partition \(topic.name)-\(index)" }
+        }
+        return "coordinator shard \(group)"
+    }
+
+    /// Runs a step on the leaders that the attempt began with, and fails the attempt unless it succeeds on all Raft groups.
+    private func require(
+        _ step: RecoveryStep, of wanted: [RecoveryMark], else problem: String, then: @escaping (RecoveryAttempt, [RecoveryMark]) -> Void
+    ) {
+        ask(step, of: wanted, at: { leaders[$0] }) { attempt, results in
+            let succeeded = Set(results.map(\.group))
+            if let failed = wanted.first(where: { !succeeded.contains($0.group) }) {
+                return attempt.fail("\(attempt.name(of: failed.group)) \(problem)")
+            }
+            for result in results { attempt.marks[result.group] = result }
+            then(attempt, results)
+        }
+    }
+
+    /// - Parameter then: gets the results of the Raft groups on which the step succeeded.
+    private func ask(
+        _ step: RecoveryStep, of wanted: [RecoveryMark], at leader: (RaftGroupID) -> NodeID?,
+        then: @escaping (RecoveryAttempt, [RecoveryMark]) -> Void
+    ) {
+        var byNode: [NodeID: [RecoveryMark]] = [:]
+        for mark in wanted { if let node = leader(mark.group) { byNode[node, default: []].append(mark) } }
+        guard !byNode.isEmpty else { return then(self, []) }
+        var (results, open) = ([RecoveryMark](), byNode.count)
+        for (node, marks) in byNode.sorted(by: { $0.key < $1.key }) {
+            send(RecoveryStepCall(attempt: number, step: step, marks: marks), to: node) { attempt, response in
+                results += response ?? []
+                open -= 1
+                if open == 0 { then(attempt, results) }
+            }
+        }
+    }
+
+    private func send<Call: PeerCall>(_ call: Call, to node: NodeID, then: @escaping (RecoveryAttempt, Call.Response?) -> Void) {
+        let client = context.node.peerClient
+        context.gateway.runtime.ask(for: Self.responseMax) {
+            client.send(call, to: node, done: $0)
+        } done: { [weak self] response in
+            if let self { then(self, response ?? nil) }
+        }
+    }
+
+    private func after(_ pause: Duration, _ action: @escaping (RecoveryAttempt) -> Void) {
+        let runtime = context.gateway.runtime
+        _ = runtime.setTimer(at: runtime.now + pause) { [weak self] in if let self { action(self) } }
+    }
+}
+
+extension TopicRecord {
+    fileprivate var origin: ArchiveOrigin? { configs[TopicConfigs.archiveOrigin.name].flatMap { ArchiveOrigin($0) } }
+
+    fileprivate var idInArchive: String { origin?.topicID ?? "\(id)" }
+
+    /// Whether the topic's new records go to the archive, so that recovery points cover it.
+    var uploadsRecords: Bool {
+        TopicConfigs.remoteStorageEnable.value(in: configs) && !TopicConfigs.remoteLogCopyDisable.value(in: configs)
+            && origin?.isReadOnly != true
+    }
+}

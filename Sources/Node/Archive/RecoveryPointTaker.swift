@@ -1,0 +1,127 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Raft
+import RecordLog
+import Replication
+
+/// Decides when the controller takes a recovery point: when it has become the controller, once per `delay-max`, and for each flush. Runs on
+/// the home core.
+final class RecoveryPointTaker: CoreService {
+    /// What is valid while this node is the controller and topics upload records.
+    private final class Duty {
+        var attempt: RecoveryAttempt?
+        var due: Instant
+        /// When a point was last found to be current, or else when the duty began.
+        var currentAt: Instant
+        var published: RecoveryPoint?
+        /// Why the last attempt failed; nil if it succeeded.
+        var failure: String?
+        var failures = 0
+        /// The newest flush for which an attempt has begun, and the newest for which one has succeeded.
+        var flushes = (begun: 0, served: 0)
+
+        init(at now: Instant) { (due, currentAt) = (now, now) }
+    }
+
+    private static let intervalMin: Duration = .seconds(1)
+    private static let retryPause: Duration = .milliseconds(500)
+    private static let retryPauseMax: Duration = .seconds(60)
+    /// How long a point may take before it counts as stalled.
+    private static let patience: Duration = .seconds(300)
+
+    private let context: CoreContext
+    private let participant: Int
+    private var random: SeededRandom
+    private var duty: Duty?
+    /// Whether any topic uploads records; nil if the metadata has changed since the last look.
+    private var hasTopics: Bool?
+    private var nextLook = Instant.origin
+    private var stalled: String?
+
+    init(_ context: CoreContext) {
+        self.context = context
+        participant = context.node.gateway.archive.flushes.addParticipant()
+        random = context.environment.random(for: "recovery points")
+    }
+
+    private var interval: Duration { max(Self.intervalMin, context.node.configuration.limits.archive.delayMax) }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { hasTopics = nil }
+
+    func turn(at now: Instant) -> Instant? {
+        let archive = context.node.gateway.archive
+        let flush = archive.flushes.serial(at: now)
+        var (progress, deadline) = (ArchiveFlushes.Progress(), Instant?.none)
+        if let store = archive.store, context.replication.featureLevel >= .archiveManifest {
+            (progress, deadline) = advance(store, flush: flush, at: now)
+        }
+        if let flush { archive.flushes.note(progress, serial: flush, from: participant) }
+        return deadline
+    }
+
+    private func advance(_ store: OwnedArchive, flush: Int?, at now: Instant) -> (ArchiveFlushes.Progress, Instant?) {
+        let isController = context.gateway.controller?.isLeading ?? false
+        guard isController || flush != nil else { return (endDuty(), nil) }
+        if hasTopics == nil {
+            // A look visits every topic, so a series of changes shares one.
+            guard now >= nextLook || flush != nil else { return (ArchiveFlushes.Progress(), nextLook) }
+            hasTopics = context.gateway.metadata.topics.values.contains(where: \.uploadsRecords)
+            nextLook = now + Self.intervalMin
+        }
+        guard hasTopics == true else { return (endDuty(), nil) }
+        guard isController else {
+            let leader = context.node.gateway.leaders.leader(of: .metadata)?.node
+            return (endDuty(failing: leader == nil || leader == context.nodeID ? 1 : 0), nil)
+        }
+        // The health verdict already says why a cluster does not own its archive.
+        guard case .owned = store.standing else {
+            var progress = endDuty()
+            if context.node.gateway.archive.obstacle == nil { progress.waiting = 1 } else { progress.failing = 1 }
+            return (progress, now + Self.retryPause)
+        }
+        let duty = duty ?? Duty(at: now)
+        self.duty = duty
+        if duty.attempt == nil, now >= duty.due || flush ?? 0 > duty.flushes.begun { begin(duty, store, flush: flush ?? 0, at: now) }
+        let overdue = duty.currentAt + interval + Self.patience
+        report(now < overdue ? nil : duty.failure ?? duty.attempt?.status)
+        let next = duty.attempt == nil ? duty.due : nil
+        let deadline = Instant.earliest(next, now < overdue ? overdue : nil)
+        guard flush ?? 0 > duty.flushes.served else { return (ArchiveFlushes.Progress(), deadline) }
+        let isFailing = duty.attempt?.isBlocked ?? false || duty.failures > 2
+        return (isFailing ? ArchiveFlushes.Progress(failing: 1) : ArchiveFlushes.Progress(waiting: 1), deadline)
+    }
+
+    private func begin(_ duty: Duty, _ store: OwnedArchive, flush: Int, at began: Instant) {
+        if flush > duty.flushes.begun { (duty.flushes.begun, duty.failures) = (flush, 0) }
+        duty.attempt = RecoveryAttempt(random.next(), after: duty.published, context, store: store) { [weak self, weak duty] point in
+            guard let self, let duty, let attempt = duty.attempt.take() else { return }
+            if let point {
+                (duty.published, duty.currentAt, duty.due) = (point, began, began + interval)
+                (duty.failure, duty.failures, duty.flushes.served) = (nil, 0, duty.flushes.begun)
+            } else {
+                context.environment.log(.debug, "no recovery point was taken: \(attempt.status)")
+                let pause = min(Self.retryPause * (1 << min(duty.failures, 8)), Self.retryPauseMax, interval)
+                (duty.failure, duty.failures, duty.due) = (attempt.status, duty.failures + 1, context.environment.clock.now + pause)
+            }
+            context.wake()
+        }
+        let attempt = duty.attempt
+        attempt?.begin()
+    }
+
+    private func endDuty(failing: Int = 0) -> ArchiveFlushes.Progress {
+        duty = nil
+        report(nil)
+        return ArchiveFlushes.Progress(failing: failing)
+    }
+
+    private func report(_ cause: String?) {
+        guard cause != stalled else { return }
+        stalled = cause
+        let text = cause.map { "the archive's recovery point is overdue, so a restore would go back further than it should: \($0)" }
+        if let text { context.environment.log(.warning, text) }
+        let remedy = "check with `martlet archive status` that all partitions have a leader and upload their records"
+        context.node.problems.set("recovery point", text.map { NodeProblem(.recoveryPointStalled, $0, remedy: remedy) })
+    }
+}

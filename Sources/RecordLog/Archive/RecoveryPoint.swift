@@ -1,0 +1,159 @@
+package import Environment
+package import NIOCore
+
+/// A state of a cluster from which applications can continue, and whose records are all in the archive.
+///
+/// No transaction was committed in only some of its participants, and the offsets were read before the partitions' ends. No group is
+/// therefore past a record, or past a record that it produced, that the point lacks.
+///
+///     magic "MRPT" 4 | version 2 | time 8 | cluster id
+///     topics: count 4, each name | id | ends: count 4, each 8
+///     other topics: count 4, each id
+///     offsets: count 4, each group | topic | count 4, each partition 4 | offset 8 | metadata
+///     CRC-32C of the preceding bytes 4
+///
+/// Numbers are big-endian. A string is preceded by its length in 4 bytes.
+package struct RecoveryPoint: Equatable, Sendable {
+    package struct Topic: Equatable, Sendable {
+        package var name: String
+        /// See ``ArchivePlace/topicID``.
+        package var id: String
+        /// Each partition's high watermark.
+        package var ends: [Int64]
+
+        package init(name: String, id: String, ends: [Int64]) { (self.name, self.id, self.ends) = (name, id, ends) }
+    }
+
+    /// What one group has committed for one topic.
+    package struct GroupOffsets: Equatable, Sendable {
+        package var group: String
+        package var topic: String
+        package var offsets: [Offset]
+
+        package init(group: String, topic: String, offsets: [Offset]) { (self.group, self.topic, self.offsets) = (group, topic, offsets) }
+    }
+
+    package struct Offset: Equatable, Sendable {
+        package var partition: Int32
+        package var offset: Int64
+        package var metadata: String
+
+        package init(partition: Int32, offset: Int64, metadata: String) {
+            (self.partition, self.offset, self.metadata) = (partition, offset, metadata)
+        }
+    }
+
+    /// In milliseconds since the epoch, by the controller's clock. It is only shown to people.
+    package var takenAt: Int64 = 0
+    package var clusterID = ""
+    package var topics: [Topic] = []
+    /// The ids of the topics that existed, but did not upload their records. A topic in neither list was created later.
+    package var otherTopics: [String] = []
+    package var offsets: [GroupOffsets] = []
+
+    private static let magic: UInt32 = 0x4D52_5054
+    private static let version: UInt16 = 1
+
+    package init() {}
+
+    /// Each owner of the archive keeps its newest point in one object. An earlier owner's point serves the topics that are not restored yet.
+    package static func name(ownerEpoch: UInt32) -> String { "recovery/\(ManifestFile.digits(ownerEpoch))" }
+
+    /// Reads the points of all owners, the newest first. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package static func all(throughOwnerEpoch epoch: UInt32, in store: any ObjectStore) throws -> [RecoveryPoint] {
+        var points: [RecoveryPoint] = []
+        for name in stride(from: epoch, to: 0, by: -1).map(name(ownerEpoch:)) {
+            guard let content = try store.readIfPresent(name) else { continue }
+            do throws(ArchiveObjectError) {
+                points.append(try RecoveryPoint(decoding: content))
+            } catch {
+                throw ArchiveObjectError("\(name): \(error). Without that object, a restore keeps all records")
+            }
+        }
+        return points
+    }
+
+    // MARK: - Encoding
+
+    package var encoded: ByteBuffer {
+        var writer = LogByteWriter()
+        func write(_ text: String) {
+            writer.write(UInt32(text.utf8.count))
+            writer.write(text.utf8)
+        }
+        func write<Element>(_ list: [Element], _ each: (Element) -> Void) {
+            writer.write(UInt32(list.count))
+            for element in list { each(element) }
+        }
+        writer.write(Self.magic)
+        writer.write(Self.version)
+        writer.write(takenAt)
+        write(clusterID)
+        write(topics) { topic in
+            write(topic.name)
+            write(topic.id)
+            write(topic.ends) { writer.write($0) }
+        }
+        write(otherTopics) { write($0) }
+        write(offsets) { committed in
+            write(committed.group)
+            write(committed.topic)
+            write(committed.offsets) { offset in
+                writer.write(offset.partition)
+                writer.write(offset.offset)
+                write(offset.metadata)
+            }
+        }
+        let finished = writer
+        return ByteBuffer(bytes: finished.finishedWithChecksum())
+    }
+
+    package init(decoding bytes: ByteBuffer) throws(ArchiveObjectError) {
+        guard var reader = ByteReader(checksummed: Array(bytes.readableBytesView)), reader.read(UInt32.self) == Self.magic,
+            let version = reader.read(UInt16.self)
+        else { throw ArchiveObjectError("the object is not a recovery point, or its checksum is wrong") }
+        guard version == Self.version else {
+            throw ArchiveObjectError("the recovery point has format version \(version), which needs a newer version of Martlet")
+        }
+        guard let takenAt = reader.read(Int64.self), let clusterID = Self.text(&reader), let topics = Self.list(&reader, Self.topic),
+            let otherTopics = Self.list(&reader, Self.text), let offsets = Self.list(&reader, Self.groupOffsets), reader.left == 0
+        else { throw ArchiveObjectError("the recovery point cannot be decoded") }
+        self.init()
+        (self.takenAt, self.clusterID, self.topics, self.otherTopics, self.offsets) = (takenAt, clusterID, topics, otherTopics, offsets)
+    }
+
+    private static func text(_ reader: inout ByteReader) -> String? {
+        guard let count = reader.read(UInt32.self), let bytes = reader.readBytes(Int(count)) else { return nil }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    private static func list<Element>(_ reader: inout ByteReader, _ each: (inout ByteReader) -> Element?) -> [Element]? {
+        guard let count = reader.read(UInt32.self) else { return nil }
+        var list: [Element] = []
+        for _ in 0..<count {
+            guard let element = each(&reader) else { return nil }
+            list.append(element)
+        }
+        return list
+    }
+
+    private static func topic(_ reader: inout ByteReader) -> Topic? {
+        guard let name = text(&reader), let id = text(&reader), let ends = list(&reader, { $0.read(Int64.self) }),
+            ends.allSatisfy({ $0 >= 0 })
+        else { return nil }
+        return Topic(name: name, id: id, ends: ends)
+    }
+
+    private static func groupOffsets(_ reader: inout ByteReader) -> GroupOffsets? {
+        guard let group = text(&reader), let topic = text(&reader), let offsets = list(&reader, offset) else { return nil }
+        return GroupOffsets(group: group, topic: topic, offsets: offsets)
+    }
+
+    private static func offset(_ reader: inout ByteReader) -> Offset? {
+        guard let partition = reader.read(Int32.self), let offset = reader.read(Int64.self),
+            let metadata = text(&reader)
+        else { return nil }
+        return Offset(partition: partition, offset: offset, metadata: metadata)
+    }
+}
