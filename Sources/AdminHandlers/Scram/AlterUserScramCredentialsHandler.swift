@@ -27,7 +27,9 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
                     user: new.name, mechanism: new.mechanism,
                     credential: NewCredential(
                         salt: Array(new.salt.readableBytesView), saltedPassword: Array(new.saltedPassword.readableBytesView),
-                        iterations: new.iterations))
+                        iterations: new.iterations,
+                        keys: new.storedKey.readableBytes == 0
+                            ? nil : (Array(new.storedKey.readableBytesView), Array(new.serverKey.readableBytesView))))
             }
         func answer(_ results: [(user: String, code: ErrorCode, message: String?)]) {
             request.respond(

@@ -1,4 +1,5 @@
 import Environment
+import KafkaProtocol
 
 extension TopicConfigs {
     /// Checks a topic's tiered storage settings (KIP-405). Returns nil if they are valid.
@@ -20,6 +21,9 @@ extension TopicConfigs {
         guard origin.isEmpty || former != nil || ArchiveOrigin(origin) != nil && isEnabled else {
             return ConfigProblem(
                 archiveOrigin.name, origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
+        }
+        if former == nil, ArchiveOrigin(origin)?.hasOptions == true, level < .archiveManifest {
+            return ConfigProblem("this restore needs feature level \(FeatureLevel.archiveManifest), but the cluster is at level \(level)")
         }
         guard isEnabled else {
             guard let former, remoteStorageEnable.value(in: former), !value(remoteLogDeleteOnDisable) else { return nil }
@@ -54,6 +58,17 @@ extension TopicConfigs {
             }
         }
         return nil
+    }
+
+    /// Rejects a restored topic that would write to the objects of an existing topic. Each would delete records of the other.
+    static func sharedObjectsProblem(_ configs: [String: String], among topics: TopicTable) -> ConfigProblem? {
+        guard let origin = ArchiveOrigin(archiveOrigin.value(in: configs)), !origin.isReadOnly else { return nil }
+        let id = KafkaUUID(origin.topicID)
+        let other = topics.values.first { topic in
+            guard let text = topic.configs[archiveOrigin.name] else { return topic.id == id }
+            return text.hasPrefix(origin.topicID) && ArchiveOrigin(text)?.isReadOnly == false
+        }
+        return other.map { ConfigProblem("topic \($0.name) already uses these archived records: restore a copy with --read-only") }
     }
 
     /// The settings that ``archiveProblem(_:after:hasArchive:level:fallback:)`` looks at.

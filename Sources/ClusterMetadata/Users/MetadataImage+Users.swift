@@ -22,11 +22,22 @@ package struct NewCredential: Sendable {
     package var salt: [UInt8]
     package var saltedPassword: [UInt8]
     package var iterations: Int32
+    /// Replaces the salted password for a user that is restored from tiered storage, which holds only the keys derived from it.
+    package var keys: (stored: [UInt8], server: [UInt8])?
 
-    package init(salt: [UInt8], saltedPassword: [UInt8], iterations: Int32) {
+    package init(salt: [UInt8], saltedPassword: [UInt8], iterations: Int32, keys: (stored: [UInt8], server: [UInt8])? = nil) {
+        self.keys = keys
         self.salt = salt
         self.saltedPassword = saltedPassword
         self.iterations = iterations
+    }
+
+    fileprivate func credential(for mechanism: ScramMechanism) throws(OperationError) -> ScramCredential {
+        guard let keys else { return ScramCredential(mechanism, saltedPassword: saltedPassword, salt: salt, iterations: iterations) }
+        guard keys.stored.count == mechanism.hashBytes, keys.server.count == mechanism.hashBytes else {
+            throw OperationError(.unacceptableCredential, "The keys of \(mechanism.name) must have \(mechanism.hashBytes) bytes each")
+        }
+        return ScramCredential(salt: salt, iterations: iterations, storedKey: keys.stored, serverKey: keys.server)
     }
 }
 
@@ -68,16 +79,14 @@ extension MetadataImage {
         }
         if let problem = problem(of: new, for: change.user) { throw OperationError(.unacceptableCredential, problem) }
         try require(FeatureLevel.users, toStore: "passwords")
-        return .setCredential(
-            user: change.user, mechanism,
-            ScramCredential(mechanism, saltedPassword: new.saltedPassword, salt: new.salt, iterations: new.iterations))
+        return .setCredential(user: change.user, mechanism, try new.credential(for: mechanism))
     }
 
     private func problem(of new: NewCredential, for user: String) -> String? {
         let allowed = ScramCredential.iterationsAllowed
         if new.iterations < allowed.lowerBound { return "Too few iterations" }
         if new.iterations > allowed.upperBound { return "Too many iterations" }
-        if new.saltedPassword.isEmpty { return "The salted password is empty" }
+        if new.saltedPassword.isEmpty, new.keys == nil { return "The salted password is empty" }
         if max(user.utf8.count, new.salt.count, new.saltedPassword.count) > Self.partBytesMax {
             return "name, salt and salted password may have at most \(Self.partBytesMax) bytes each"
         }

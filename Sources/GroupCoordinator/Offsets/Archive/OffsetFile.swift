@@ -36,6 +36,13 @@ package struct OffsetFile: Sendable {
         return "\(Self.prefix)\(String(decoding: bytes, as: UTF8.self)).json"
     }
 
+    /// Whether an object's name is one that a group's file could have.
+    package static func isName(_ name: String) -> Bool {
+        let rest = name.unicodeScalars.dropFirst(prefix.count)
+        return name.hasPrefix(prefix) && name.hasSuffix(".json")
+            && rest.allSatisfy { $0.isASCII && ($0.properties.isAlphabetic || "0123456789.-_~".unicodeScalars.contains($0)) }
+    }
+
     private static func digit(_ value: UInt8) -> UInt8 { value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "A") + value - 10 }
 
     package var content: ByteBuffer {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterMetadata
 import ClusterTools
 import Environment
 import NodeConfig
@@ -24,6 +25,11 @@ struct ArchiveCommand: ParsableCommand {
 
 /// The options that locate the archive.
 struct ArchivePlaceOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "A node's configuration file, for the archive settings that no flag or variable gives. Default: $MARTLET_CONFIG, else "
+                + "\(ArchiveOptions.packagedConfig).", valueName: "file"))
+    var config: String?
     @Option(help: ArgumentHelp("The archive, as configured on the nodes. Default: $MARTLET_ARCHIVE.", valueName: "s3://..."))
     var archive: String?
     @Option(
@@ -34,14 +40,10 @@ struct ArchivePlaceOptions: ParsableArguments {
         String?
 
     func withStore(_ body: (S3Store) async throws -> Void) async throws {
-        let variables = Variables.ofProcess
         let given: [(OwnKey, String?)] = [(.archive, archive), (.archiveEndpoint, archiveEndpoint), (.archiveRegion, archiveRegion)]
-        let settings = given.compactMap { key, value -> Setting? in
-            if let value { return Setting(key: key.rawValue, value: value, source: .flag(key.flagName)) }
-            return variables[key.environmentName].map { Setting(key: key.rawValue, value: $0, source: .environment(key.environmentName)) }
-        }
-        guard let options = try ArchiveOptions.read(settings, environment: variables) else {
-            throw ValidationError("name the archive with --archive, or set MARTLET_ARCHIVE")
+        let flags = given.compactMap { key, value in value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) } }
+        guard let options = try ArchiveOptions.gather(config: config, flags: flags) else {
+            throw ValidationError("name the archive with --archive or MARTLET_ARCHIVE, or a node's configuration file with --config")
         }
         let store = options.openStore(clock: MachineClock())
         do {
@@ -56,12 +58,14 @@ struct ArchivePlaceOptions: ParsableArguments {
 
 struct ListArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the topics in the archive.",
+        commandName: "list", abstract: "List the topics in the archive, with its owner and its recovery point.",
         discussion: """
-            LEFT OVER counts unused objects, uploaded by a leader that lost its leadership during the upload. The nodes delete them \
-            together with the records around them.
+            The objects and records are those that the manifest names; `martlet archive verify` checks them. LEFT OVER counts unused \
+            objects, for example of a leader that lost its leadership during an upload. The nodes delete them. A topic is "deleted" \
+            if only some of its objects are left. It is restored only if you name its id.
 
             EXAMPLES
+              martlet archive list --config /etc/martlet/martlet.yaml
               martlet archive list --archive s3://records/production
             """)
 
@@ -72,74 +76,85 @@ struct ListArchive: AsyncParsableCommand {
         var topic: String
         var id: String
         var partitions: Int
-        var objects: Int
+        var objects = 0
         /// The number of readable offsets in all partitions.
-        var records: Int64
-        var leftovers: Int
+        var records: Int64 = 0
+        var leftovers = 0
+        var state: String
     }
 
     func run() async throws {
         try await place.withStore { store in
-            let lines = try ArchiveCatalogue(store).topics.map { topic in
-                Line(
-                    topic: topic.name, id: topic.id, partitions: topic.partitions.count,
-                    objects: topic.partitions.values.reduce(0) { $0 + $1.count },
-                    records: topic.partitions.values.joined().reduce(0) { $0 + $1.endOffset - $1.baseOffset }, leftovers: topic.leftovers)
+            let inventory = try ArchiveInventory(reading: store)
+            let lines = try inventory.entries.filter(\.topic.isArchived).map { entry in
+                var line = Line(
+                    topic: entry.topic.name, id: entry.topic.id, partitions: Int(entry.topic.partitions), state: entry.standing.rawValue)
+                for history in try entry.histories(ownerEpoch: inventory.owner?.epoch ?? 0, in: store) {
+                    line.objects += history.objects.count
+                    line.records += history.endOffset - history.startOffset
+                    line.leftovers += Set(entry.listed[history.place.partition] ?? []).subtracting(history.objects.map(\.name)).count
+                }
+                return line
             }
             switch output {
             case .json: for line in lines { try Console.json(line) }
             case .table:
                 Console.table(
-                    ["TOPIC", "ID", "PARTITIONS", "OBJECTS", "RECORDS", "LEFT OVER"],
+                    ["TOPIC", "ID", "PARTITIONS", "OBJECTS", "RECORDS", "LEFT OVER", "STATE"],
                     lines.map {
-                        [$0.topic.plain(), $0.id.plain(), "\($0.partitions)", "\($0.objects)", "\($0.records)", "\($0.leftovers)"]
+                        [
+                            $0.topic.plain(), $0.id.plain(), "\($0.partitions)", "\($0.objects)", "\($0.records)", "\($0.leftovers)",
+                            $0.state,
+                        ]
                     })
             }
+            // On standard error, so that scripts find only topics in the output.
+            if inventory.isEmpty { Console.note(ArchiveInventory.nothingFound(at: store.address)) }
+            if let owner = inventory.owner { Console.note("owner: cluster \(owner.clusterID), epoch \(owner.epoch)") }
+            if let point = inventory.points.first { Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt))") }
         }
     }
 }
 
-struct VerifyArchive: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Read the archived data of topics and verify the checksum of every record batch.",
-        discussion: """
-            EXAMPLES
-              martlet archive verify
-              martlet archive verify orders payments --archive s3://records/production
-            """)
+struct ArchiveProblem: Error, CustomStringConvertible {
+    let description: String
 
-    @OptionGroup var place: ArchivePlaceOptions
-    @Argument(help: "Topic names. Default: all.") var topics: [String] = []
+    init(_ description: String) { self.description = description }
+}
 
-    func run() async throws {
-        try await place.withStore { store in
-            var damaged = 0
-            for topic in try ArchiveCatalogue(store).latest(topics) {
-                var bytes: Int64 = 0
-                for gap in topic.gaps { Console.line(gap) }
-                damaged += topic.gaps.count
-                for (partition, history) in topic.partitions.sorted(by: { $0.key < $1.key }) {
-                    for object in history {
-                        let name = topic.place(partition).name(of: object)
-                        do {
-                            bytes += try ArchiveObject(store.read(name)).segment.size
-                        } catch ObjectStoreError.notFound {
-                            if try store.list(name, after: nil).contains(name) {
-                                damaged += 1
-                                Console.line("\(name) is missing: the store lists it, but a read does not find it")
-                            } else {
-                                Console.line(
-                                    "\(name) was not checked: it was deleted after the listing, for example by compaction or retention")
-                            }
-                        } catch let error as ArchiveObjectError {
-                            damaged += 1
-                            Console.line("\(name) is damaged: \(error)")
-                        }
-                    }
-                }
-                Console.line("\(topic.name.plain()): \(ByteSize.rounded(bytes)) in \(topic.partitions.count) partitions read")
-            }
-            if damaged > 0 { throw ArchiveProblem("\(damaged) objects are damaged or missing") }
+extension ArchiveInventory {
+    static func nothingFound(at address: StoreAddress) -> String { "there is no archive at \(address): check the bucket and the prefix" }
+
+    /// Reads an archive that must not be empty.
+    static func existing(in store: S3Store) throws -> ArchiveInventory {
+        let inventory = try ArchiveInventory(reading: store)
+        guard !inventory.isEmpty else { throw ArchiveProblem(nothingFound(at: store.address)) }
+        return inventory
+    }
+
+    /// The topics with the given names or ids, each once; all if none is given.
+    func select(_ names: [String], for target: String = "") throws -> [Entry] {
+        guard !names.isEmpty else { return current(for: target) }
+        var seen: Set<String> = []
+        let found = try names.map { name in
+            guard let entry = entry(name, for: target) else { throw ArchiveProblem("the archive has no topic \(name)") }
+            return entry
         }
+        return found.filter { seen.insert($0.topic.id).inserted }
+    }
+}
+
+extension ArchiveInventory.Entry {
+    func histories(ownerEpoch: UInt32, in store: S3Store) throws -> [ArchivedPartition] {
+        try store.mapConcurrently(Array(0..<topic.partitions)) { partition in
+            try ArchivedPartition(place(partition), ownerEpoch: ownerEpoch, listed: listed[partition] ?? [], in: store)
+        }
+    }
+}
+
+extension ArchivedPartition {
+    func describe(missing offsets: Range<Int64>, of entry: ArchiveInventory.Entry) -> String {
+        "\(entry.topic.name.plain())-\(place.partition): offsets \(offsets.lowerBound) to \(offsets.upperBound - 1) are missing from the archive"
+            + " (\(place.prefix))"
     }
 }

@@ -12,7 +12,8 @@ struct ArchiveStatus: AsyncParsableCommand {
         commandName: "status", abstract: "Show how much of each topic is archived, how much is waiting for upload, and why.",
         discussion: """
             This command queries the nodes, so it needs no credentials for the object store. WAITING is the data that would be lost \
-            if all nodes lost their disks. Exits with status 1 if a node cannot archive.
+            if all nodes lost their disks. Exits with status 1 if a node cannot archive, if objects are missing, or if the \
+            recovery point is overdue.
 
             EXAMPLES
               martlet archive status
@@ -28,6 +29,9 @@ struct ArchiveStatus: AsyncParsableCommand {
         var waitingBytes: Int64
         var trouble: String?
     }
+
+    private static let problemKinds = [NodeProblem.Kind.archiveIncomplete, .archiveMisplaced, .archiveNotOwned, .recoveryPointStalled]
+        .map(\.rawValue)
 
     /// Topics whose settings are read with one request.
     private static let topicsPerRequestMax = 1000
@@ -65,7 +69,11 @@ struct ArchiveStatus: AsyncParsableCommand {
             topics[part.topic] = line
         }
         let lines = topics.values.sorted { $0.topic < $1.topic }
-        let warnings = accounts.compactMap { NodeArchive($0.account)?.facts.warning(of: NodeID($0.node)) }
+        var warnings = accounts.compactMap { NodeArchive($0.account)?.facts.warning(of: NodeID($0.node)) }
+        for (node, account) in accounts {
+            let texts = account.problems.filter { Self.problemKinds.contains($0.kind) }.map(\.text)
+            warnings += texts.filter { text in !warnings.contains { $0.contains(text) } }.map { "node \(node): \($0)" }
+        }
         switch output {
         case .json: try Console.json(lines)
         case .table where lines.isEmpty:

@@ -51,7 +51,7 @@ struct FlushArchive: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let topics = try await cluster.withClient { client in try await flush(client) }
+        let topics = try await cluster.withClient { client in try await Self.flush(client, within: .seconds(Int64(wait))) }
         Console.line(
             topics == 0
                 ? "no topic is archived: set remote.storage.enable=true on a topic to enable tiered storage"
@@ -59,8 +59,8 @@ struct FlushArchive: AsyncParsableCommand {
     }
 
     /// - Returns: the number of archived topics.
-    private func flush(_ client: KafkaClient) async throws -> Int {
-        let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + .seconds(Int64(wait)))
+    static func flush(_ client: KafkaClient, within limit: Duration) async throws -> Int {
+        let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + limit)
         var (tally, lastProgress) = (Tally(), ContinuousClock.now)
         while true {
             let before = tally

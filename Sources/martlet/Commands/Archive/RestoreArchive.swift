@@ -2,154 +2,202 @@ import ArgumentParser
 import ClusterMetadata
 import ClusterTools
 import Environment
-import GroupCoordinator
 import KafkaClient
 import KafkaProtocol
 import ObjectStorage
+import Platform
 import RecordLog
 
 struct RestoreArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Recreate lost topics in a cluster from the records and settings in the archive.",
+        abstract: "Recreate lost topics in a cluster from the archive, with their settings and committed offsets.",
         discussion: """
-            The cluster's nodes must be configured with the same archive. Records stay in the archive and are readable at once, at \
-            their original offsets. New records are appended after them. Committed offsets are restored too. Existing topics and \
-            offsets are left unchanged, so you can interrupt the command and run it again.
+            The cluster's nodes must be configured with the same archive. The cluster becomes the archive's owner, and the former \
+            owner can no longer write to it. Records stay in the archive and are readable at once, at their original offsets.
+
+            Topics and offsets are restored to the latest recovery point, so that no transaction is incomplete and no group is past \
+            records that are lost. Without topic names, cluster-wide settings, users, ACLs and quotas are restored too. Whatever \
+            exists is left unchanged, so you can interrupt the command and run it again.
 
             EXAMPLES
+              martlet archive restore --dry-run
               martlet archive restore --bootstrap new-cluster:9092 --archive s3://records/production
               martlet archive restore orders --replication-factor 3
+              martlet archive restore orders --as orders-copy --read-only
             """)
 
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var place: ArchivePlaceOptions
-    @Argument(help: "Topic names. Default: all.") var topics: [String] = []
+    @Argument(help: "Topic names or ids. Default: all.") var topics: [String] = []
     @Option(help: "The replication factor. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
-    @Flag(help: "If objects are missing in the middle of a partition, discard the records before the gap. The nodes then delete them.")
+    @Option(name: .customLong("as"), help: ArgumentHelp("Restore one topic under this name.", valueName: "name")) var newName: String?
+    @Flag(help: "Show what would be restored and dropped, and change nothing.") var dryRun = false
+    @Flag(help: "For a rehearsal: the archive keeps its owner, and the restored topics never write to it or delete from it.")
+    var readOnly = false
+    @Flag(help: "Keep every archived record and use the newest offsets. Transactions may be incomplete, and groups may skip records.")
+    var latest = false
+    @Flag(help: "If objects are missing, discard a partition's records before the last gap. The nodes then delete them.")
     var skipGaps = false
 
-    /// How long a partition may take to scan its objects in the archive.
-    private static let patience: Duration = .seconds(600)
+    func validate() throws {
+        if newName != nil, topics.count != 1 { throw ValidationError("--as needs exactly one topic") }
+    }
 
     func run() async throws {
         try await place.withStore { store in
-            let found = try ArchiveCatalogue(store).latest(topics)
-            if found.isEmpty { Console.line("the archive has no topics") }
-            if !skipGaps, let gap = found.flatMap(\.gaps).first {
-                throw ArchiveProblem("\(gap): put the missing objects back, or discard the earlier offsets with --skip-gaps")
-            }
             try await cluster.withClient { client in
-                var restored: Set<String> = []
-                for (number, topic) in found.enumerated() {
-                    let progress = "\(number + 1) of \(found.count), \(topic.name.plain()):"
-                    if try await restore(topic, from: store, client, progress) { restored.insert(topic.name) }
+                let target = try await RestoreTarget(client, replicationFactor: replicationFactor)
+                let failures = try await restore(from: store, to: target)
+                guard failures.isEmpty else {
+                    let what = dryRun ? "the restore would be incomplete" : "the restore is incomplete"
+                    throw ArchiveProblem("\(what):\n" + failures.map { "  \($0)" }.joined(separator: "\n"))
                 }
-                try await Self.restoreOffsets(of: restored, from: store, client)
-                guard restored.count == found.count else {
-                    throw ArchiveProblem(
-                        "\(found.count - restored.count) topics were not restored: stop their clients, delete the topics, and run the command again"
-                    )
-                }
+                if dryRun { Console.line("nothing was changed: omit --dry-run to restore") }
             }
         }
     }
 
-    /// - Returns: false if the cluster has another topic of that name, for example one that a client auto-created too early.
-    private func restore(_ topic: ArchiveCatalogue.Topic, from store: S3Store, _ client: KafkaClient, _ progress: String) async throws
-        -> Bool
-    {
-        var isNew = true
-        do throws(KafkaClientError) {
-            try await client.createTopics([try Self.description(of: topic, in: store, replicationFactor)])
-        } catch {
-            guard error.code == .topicAlreadyExists else { throw error }
-            isNew = false
-        }
-        let made: ClusterView.Topic
-        do throws(KafkaClientError) {
-            made = try await client.waitForTopic(topic.name)
-        } catch {
-            throw isNew ? KafkaClientError.invalid("\(topic.name) was created, but its restore cannot be checked: \(error)") : error
-        }
-        if !isNew {
-            let origin = try await client.topicConfigs(topic.name).first { $0.name == TopicConfigs.archiveOrigin.name }?.value.flatMap {
-                ArchiveOrigin($0)
-            }
-            guard origin?.topicID ?? "\(made.id)" == topic.id else {
-                Console.line("\(progress) the cluster has a different topic with that name")
-                return false
+    /// - Returns: what could not be restored, and why.
+    private func restore(from store: S3Store, to target: RestoreTarget) async throws -> [String] {
+        var inventory = try ArchiveInventory.existing(in: store)
+        try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
+        var plan = try await plan(inventory, store, target)
+        // The cluster rejects what it cannot create before the archive changes hands.
+        try await create(plan, in: target, validateOnly: true)
+        if readOnly {
+            Console.line("read-only: the archive keeps its owner, and the restored topics never change it")
+        } else if inventory.owner?.clusterID != target.clusterID, target.knowsOwners, plan.contains(where: \.usesArchive) {
+            let former = inventory.owner.map { " from cluster \($0.clusterID), which can then no longer write to it" } ?? ""
+            Console.line("cluster \(target.clusterID) \(dryRun ? "would take" : "takes") over the archive\(former)")
+            if !dryRun {
+                var random = SystemRandomNumberGenerator()
+                try inventory.transferOwnership(
+                    to: target.clusterID, newArchiveID: "\(KafkaUUID.random(using: &random))", at: MachineClock().wallTime, in: store)
+                inventory = try ArchiveInventory(reading: store)
+                plan = try await self.plan(inventory, store, target)
             }
         }
-        // Wait for an existing topic too: an earlier run may have been interrupted while the partitions were scanning the archive.
-        let records = try await Self.records(of: made.partitions.map { TopicPartition(topic.name, $0.index) }, client)
-        Console.line(isNew ? "\(progress) \(records) records restored" : "\(progress) already exists")
-        return true
-    }
+        RestoreReport(plan: plan, inventory: inventory, isLatest: latest).show(restoresAll: topics.isEmpty)
 
-    private static func description(
-        of topic: ArchiveCatalogue.Topic, in store: S3Store, _ replicationFactor: Int16?
-    ) throws(KafkaClientError) -> NewTopic {
+        var failures: [String] = []
+        // Settings and ACLs come first, so that they apply to the topics from their first moment.
+        if topics.isEmpty, let manifest = try inventory.manifest(before: target.clusterID, in: store) {
+            let own = Set(target.topics.keys).subtracting(plan.filter { $0.state != .conflict && !$0.isCopy }.map(\.name))
+            failures += await ClusterStateRestore(manifest: manifest, client: target.client, isDryRun: dryRun).run(
+                hasOwnTopics: !own.isEmpty)
+        }
+        try await create(plan, in: target, validateOnly: dryRun, explains: true)
+        var readable: [PlannedTopic] = []
+        var extents: [TopicPartition: Range<Int64>] = [:]
+        for (number, topic) in plan.enumerated() {
+            let progress = "\(number + 1) of \(plan.count), \(topic.name.plain()):"
+            do {
+                if topic.state == .conflict { throw ArchiveProblem(PlannedTopic.conflict) }
+                if !dryRun, topic.usesArchive { extents.merge(try await target.awaitRecords(of: topic)) { $1 } }
+                Console.line("\(progress) \(topic.outcome(isDryRun: dryRun))")
+                readable.append(topic)
+            } catch {
+                Console.line("\(progress) not restored")
+                failures.append("\(topic.name.plain()): \(error)")
+            }
+        }
+        // A topic's own cluster has its offsets, and a copy there needs none.
+        let wanted = readable.filter { $0.usesArchive && !$0.isCopy }
+        failures += try await OffsetsRestore(topics: wanted, extents: extents, client: target.client).run(from: store, isDryRun: dryRun)
+        guard !dryRun, !readOnly, failures.isEmpty, target.knowsOwners, !wanted.isEmpty else { return failures }
+        // The cluster's first recovery point may have been taken before the offsets were there.
         do {
-            let labels = try topic.partitions.compactMap { partition, history in
-                try history.last.map { try ArchiveLabel.read(topic.place(partition).name(of: $0), in: store) }
-            }
-            // Use the latest label, because a topic's partition count only grows.
-            guard
-                let latest = labels.max(by: {
-                    ($0.topic.partitions, $0.segment.maxTimestamp) < ($1.topic.partitions, $1.segment.maxTimestamp)
-                })
-            else { throw KafkaClientError.invalid("the archive has no records of \(topic.name)") }
-            var configs = latest.topic.configs
-            configs[TopicConfigs.remoteStorageEnable.name] = "true"
-            configs[TopicConfigs.archiveOrigin.name] =
-                "\(ArchiveOrigin(topicID: topic.id, epoch: max(topic.epoch, labels.map(\.lastEpoch).max() ?? 0)))"
-            return NewTopic(
-                name: topic.name, partitions: latest.topic.partitions, replicationFactor: replicationFactor,
-                configs: configs.sorted { $0.key < $1.key }.map { ConfigChange(key: $0.key, value: $0.value) })
-        } catch let error as KafkaClientError {
-            throw error
+            _ = try await FlushArchive.flush(target.client, within: .seconds(60))
         } catch {
-            throw .invalid("the archive of \(topic.name) cannot be read: \(error)")
+            failures.append("the topics can be used, but the cluster cannot write to the archive yet: \(error)")
         }
+        return failures
     }
 
-    /// Restores the groups' committed offsets for these topics. The newest records may be lost, so an offset past the end is lowered to the
-    /// end. Otherwise consumers would skip the records that are written next.
-    private static func restoreOffsets(of topics: Set<String>, from store: S3Store, _ client: KafkaClient) async throws {
-        var restored = 0
-        for name in try store.names(OffsetFile.prefix) {
-            let content = try store.read(name)
-            var lines: [OffsetLine]
-            do throws(OffsetLine.Malformed) {
-                lines = try OffsetLine.read(String(buffer: content)).filter { topics.contains($0.topic) }
-            } catch {
-                throw ArchiveProblem("\(name): \(error)")
-            }
-            guard let group = lines.first?.group else { continue }
-            let committed = try await client.committedOffsets(of: group)
-            lines.removeAll { committed[$0.place] != nil }
-            if lines.isEmpty { continue }
-            let plan = try await ImportOffsets.plan(lines, group, [:], skipMissing: true, client)
-            try await ImportOffsets.commit(plan, lines, group, client)
-            restored += 1
+    private func plan(_ inventory: ArchiveInventory, _ store: S3Store, _ target: RestoreTarget) async throws -> [PlannedTopic] {
+        let entries = try inventory.select(topics, for: target.clusterID)
+        if entries.isEmpty { throw ArchiveProblem("the archive at \(store.address) has no topics") }
+        var options = TopicRestore.Options(target: target.clusterID)
+        (options.isLatest, options.isReadOnly, options.skipsGaps) = (latest, readOnly, skipGaps)
+        var plan: [PlannedTopic] = []
+        for restore in try TopicRestore.plan(entries, of: inventory, options, in: store) {
+            let (source, name) = (restore.entry.topic, newName ?? restore.entry.topic.name)
+            plan.append(
+                PlannedTopic(
+                    restore: restore, name: name, state: try await target.state(of: name, restoredFrom: source, readOnly: readOnly),
+                    isCopy: source.clusterID == target.clusterID && (readOnly || !source.isRestored)))
         }
-        Console.line("committed offsets of \(restored) group\(restored == 1 ? "" : "s") restored")
+        let gaps = plan.filter { $0.state == .new }.flatMap(\.gaps)
+        if !skipGaps, !gaps.isEmpty {
+            for gap in gaps { Console.line(gap) }
+            throw ArchiveProblem("no topic was restored: put the missing objects back, or give up the offsets before them with --skip-gaps")
+        }
+        return plan
     }
 
-    /// Waits until all partitions can be read.
-    private static func records(of partitions: [TopicPartition], _ client: KafkaClient) async throws -> Int64 {
-        let end = ContinuousClock.now + patience
-        while true {
-            do throws(KafkaClientError) {
-                let (first, last) = (
-                    try await client.offsets(of: .earliest, in: partitions), try await client.offsets(of: .latest, in: partitions)
-                )
-                return last.values.reduce(0, +) - first.values.reduce(0, +)
-            } catch {
-                guard ContinuousClock.now < end, error.isRetriable else { throw error }
+    private func create(_ plan: [PlannedTopic], in target: RestoreTarget, validateOnly: Bool, explains: Bool = false) async throws {
+        let new = plan.filter { $0.state == .new }
+        guard let first = new.first else { return }
+        let (defaults, now) = (try await target.topicDefaults(probing: first.name), MachineClock().wallTime)
+        for topic in new {
+            let added = topic.restore.protectingConfigs(against: defaults, at: now)
+            // A dry run has not restored the cluster-wide settings, which usually make these unnecessary.
+            if explains, !added.isEmpty, !dryRun || !topics.isEmpty || topic.restore.entry.isUndescribed {
+                Console.line(topic.explanation(of: added))
             }
-            try await Task.sleep(for: .seconds(1))
+            let configs = topic.restore.configs(asTopic: topic.name).merging(added) { $1 }
+            try await target.create(topic, configs: configs, validateOnly: validateOnly)
         }
+    }
+}
+
+/// A topic of the archive, and what the cluster has under its name.
+struct PlannedTopic {
+    enum State {
+        case new
+        /// The cluster has this topic, for example from an earlier run.
+        case present
+        case conflict
+    }
+
+    var restore: TopicRestore
+    var name: String
+    var state: State
+    /// Whether the topic comes from the cluster that restores it.
+    var isCopy: Bool
+
+    static let conflict =
+        "the cluster has a different topic with that name: stop its clients and delete it, or restore this topic with --as"
+
+    var usesArchive: Bool { state != .conflict && restore.entry.topic.isArchived }
+
+    var gaps: [String] { restore.parts.flatMap { part in part.missing.map { part.history.describe(missing: $0, of: restore.entry) } } }
+
+    func outcome(isDryRun: Bool) -> String {
+        guard state == .new else { return "already exists" }
+        guard usesArchive else { return "\(isDryRun ? "would be created" : "created") empty, because it did not use tiered storage" }
+        return "\(restore.recordCount) records \(isDryRun ? "would be restored" : "restored")"
+    }
+
+    func explanation(of added: [String: String]) -> String {
+        let settings = added.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ", ")
+        let reason =
+            restore.entry.isUndescribed
+            ? "retention could delete archived records at once, and the archive does not have the old cluster's settings. "
+                + "Check them, and change this with `martlet topics alter`"
+            : "it had that in the old cluster, and this cluster's default differs"
+        return "\(name.plain()) gets \(settings): \(reason)"
+    }
+}
+
+extension ArchiveInventory {
+    /// The newest manifest of a cluster other than the given one.
+    fileprivate func manifest(before cluster: String, in store: S3Store) throws -> ClusterManifest? {
+        var found = manifest
+        while let own = found, own.clusterID == cluster {
+            found = own.ownerEpoch > 0 ? try ClusterManifest.read(ownerEpoch: own.ownerEpoch - 1, in: store) : nil
+        }
+        return found?.clusterID.isEmpty == false ? found : nil
     }
 }

@@ -1,0 +1,158 @@
+package import Environment
+import KafkaProtocol
+package import RecordLog
+
+/// What an archive holds: the topics that its manifest names, and those that only the listing of its objects shows.
+package struct ArchiveInventory: Sendable {
+    package struct Entry: Sendable {
+        package enum Standing: String, Sendable {
+            /// A restore of everything includes the topic.
+            case current
+            /// The topic was deleted, or another topic took its name, and some of its objects are left.
+            case deleted
+        }
+
+        package var topic: ClusterManifest.Topic
+        package var standing: Standing
+        /// The objects in the store's listing, by partition. Some stores leave objects out.
+        package var listed: [Int32: [ArchivedName]]
+
+        /// Whether no cluster has described the topic, so that its settings come from the footers of its objects.
+        package var isUndescribed: Bool { topic.clusterID.isEmpty }
+
+        package func place(_ partition: Int32) -> ArchivePlace {
+            ArchivePlace(topic: topic.folder, topicID: topic.id, partition: partition)
+        }
+    }
+
+    /// nil if the archive is empty, or was written by Martlet 0.2.0.
+    package let owner: ArchiveOwner?
+    package let manifest: ClusterManifest?
+    /// The newest first.
+    package let points: [RecoveryPoint]
+    /// Sorted by name.
+    package let entries: [Entry]
+
+    private struct Folder: Hashable, Sendable {
+        var name: String
+        var id: String
+
+        /// Orders the topics of one name by age. Not every id contains a time.
+        var rank: (Int64, String) { (KafkaUUID(id)?.milliseconds ?? 0, id) }
+    }
+
+    /// Blocks.
+    /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
+    package init(reading store: any ObjectStore) throws {
+        let owner = try ArchiveOwner.read(in: store)
+        self.owner = owner
+        // The points come before any partition's manifest, which therefore reaches them even if the owner is running.
+        points = try owner.map { try RecoveryPoint.all(throughOwnerEpoch: $0.epoch, in: store) } ?? []
+        let manifest = try owner.flatMap { try ClusterManifest.read(ownerEpoch: $0.epoch, in: store) }
+        self.manifest = manifest
+        var listed = try Self.listObjects(in: store)
+        var entries = (manifest?.topics ?? []).map { topic in
+            Entry(topic: topic, standing: .current, listed: listed.removeValue(forKey: Folder(name: topic.folder, id: topic.id)) ?? [:])
+        }
+        let folders = listed.keys.sorted { $0.rank < $1.rank }
+        let newest = Dictionary(folders.map { ($0.name, $0) }) { $1 }
+        let others = listed
+        entries += try store.mapConcurrently(folders) { folder in
+            let objects = others[folder] ?? [:]
+            let isCurrent = manifest == nil && newest[folder.name] == folder
+            return Entry(topic: try Self.describe(folder, objects, in: store), standing: isCurrent ? .current : .deleted, listed: objects)
+        }
+        self.entries = entries.sorted { ($0.topic.name, $0.topic.id) < ($1.topic.name, $1.topic.id) }
+    }
+
+    /// Whether no cluster has ever used the archive.
+    package var isEmpty: Bool { owner == nil && entries.isEmpty }
+
+    /// The topic that a name or an id stands for. Of several topics with one name, it is the one that the latest owner had.
+    /// - Parameter target: the cluster that restores it. Its own topics come last, because they need no restore.
+    package func entry(_ nameOrID: String, for target: String = "") -> Entry? {
+        let named = entries.filter { $0.topic.name == nameOrID && $0.standing == .current }
+        return preferred(among: named, for: target) ?? entries.first { $0.topic.id == nameOrID }
+    }
+
+    /// One topic for each name, as ``entry(_:for:)`` chooses it.
+    package func current(for target: String = "") -> [Entry] {
+        let byName = Dictionary(grouping: entries.filter { $0.standing == .current }, by: \.topic.name)
+        return byName.sorted { $0.key < $1.key }.compactMap { preferred(among: $0.value, for: target) }
+    }
+
+    private func preferred(among entries: [Entry], for target: String) -> Entry? {
+        func rank(_ topic: ClusterManifest.Topic) -> Int {
+            if topic.clusterID == target, !target.isEmpty { return 0 }
+            guard topic.isArchived else { return 1 }
+            return topic.clusterID == manifest?.clusterID ? 3 : 2
+        }
+        return entries.max { rank($0.topic) < rank($1.topic) }
+    }
+
+    /// The newest recovery point that covers a topic, and the topic as the point has it.
+    /// - Parameter excluded: a cluster whose points do not count.
+    /// - Returns: nil if there is none. The topic has no ends if it was created after the point.
+    package func point(
+        for topic: ClusterManifest.Topic, excluding excluded: String? = nil
+    ) -> (point: RecoveryPoint, topic: RecoveryPoint.Topic)? {
+        for point in points where point.clusterID != excluded {
+            if let found = point.topics.first(where: { $0.id == topic.id }) { return (point, found) }
+            if point.otherTopics.contains(topic.id) { return nil }
+            if point.clusterID == topic.clusterID, !topic.isRestored {
+                return (point, RecoveryPoint.Topic(name: "", id: topic.id, ends: []))
+            }
+        }
+        return nil
+    }
+
+    /// Makes a cluster the archive's owner. Read the inventory again afterwards, because the former owner may have changed the archive
+    /// until then. Blocks.
+    /// - Parameter newArchiveID: a random id, which is used if the archive has no owner.
+    package func transferOwnership(to cluster: String, newArchiveID: String, at now: WallTime, in store: any ObjectStore) throws {
+        if manifest == nil { try ClusterManifest.describeUnowned(current().map(\.topic), at: now, in: store) }
+        try ArchiveOwner.take(from: owner, for: cluster, newArchiveID: newArchiveID, at: now, in: store)
+    }
+
+    // MARK: - Without a manifest
+
+    /// Ignores every name that Martlet would not give to an object.
+    private static func listObjects(in store: any ObjectStore) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
+        var found: [Folder: [Int32: [ArchivedName]]] = [:]
+        var last: String?
+        while case let page = try store.list("topics/", after: last), !page.isEmpty {
+            last = page.last
+            for name in page {
+                let parts = name.split(separator: "/")
+                guard parts.count == 5, let partition = Int32(parts[3]), partition >= 0 else { continue }
+                let folder = Folder(name: String(parts[1]), id: String(parts[2]))
+                let place = ArchivePlace(topic: folder.name, topicID: folder.id, partition: partition)
+                guard let object = place.parts(of: name), place.name(of: object) == name else { continue }
+                found[folder, default: [:]][partition, default: []].append(object)
+            }
+        }
+        return found.filter { KafkaUUID($0.key.id) != nil && TopicName.problem($0.key.name) == nil }
+    }
+
+    /// Takes the settings from the newest footer. A restore or a verification reports the objects that cannot be read here.
+    private static func describe(
+        _ folder: Folder, _ objects: [Int32: [ArchivedName]], in store: any ObjectStore
+    ) throws -> ClusterManifest.Topic {
+        var labels: [ArchiveLabel] = []
+        for (partition, names) in objects.sorted(by: { $0.key < $1.key }) {
+            guard let last = ArchivedName.history(names).last else { continue }
+            do {
+                let place = ArchivePlace(topic: folder.name, topicID: folder.id, partition: partition)
+                labels.append(try ArchiveLabel.read(place.name(of: last), in: store))
+            } catch {
+                guard error is ArchiveObjectError || error as? ObjectStoreError == .notFound else { throw error }
+            }
+        }
+        // A topic's partition count only grows.
+        let newest = labels.max { ($0.topic.partitions, $0.segment.maxTimestamp) < ($1.topic.partitions, $1.segment.maxTimestamp) }?.topic
+        var configs = newest?.configs ?? [:]
+        configs[TopicConfigs.archiveOrigin.name] = nil
+        let partitions = newest?.partitions ?? Int32(clamping: Int(objects.keys.max() ?? 0) + 1)
+        return ClusterManifest.Topic(name: folder.name, folder: folder.name, id: folder.id, partitions: partitions, configs: configs)
+    }
+}

@@ -1,0 +1,129 @@
+import Authentication
+import Authorization
+import ClusterMetadata
+import ClusterTools
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+import Quotas
+
+/// Restores what a manifest has besides topics: settings, users, ACLs and quotas. It adds what the cluster lacks, and changes nothing.
+struct ClusterStateRestore {
+    let manifest: ClusterManifest
+    let client: KafkaClient
+    let isDryRun: Bool
+
+    /// ACLs that are created with one request.
+    private static let rulesPerRequestMax = 1000
+    /// Kafka's resource type for a group's settings.
+    private static let groupResource: Int8 = 32
+
+    /// - Parameter hasOwnTopics: whether the cluster has topics that do not come from the archive.
+    /// - Returns: what could not be restored, and why.
+    func run(hasOwnTopics: Bool) async -> [String] {
+        var failures: [String] = []
+        func restore(_ what: String, _ isAny: Bool, _ body: () async throws -> Int) async {
+            guard isAny else { return }
+            do {
+                let count = try await body()
+                Console.line("\(what): \(count) \(isDryRun ? "would be restored" : "restored")")
+            } catch {
+                failures.append("\(what): \(error)")
+            }
+        }
+        await restore("cluster-wide settings", !manifest.settings.isEmpty) { try await restoreSettings(hasOwnTopics: hasOwnTopics) }
+        await restore("groups with settings", !manifest.groups.isEmpty) { try await restoreGroupSettings() }
+        await restore("SCRAM credentials", !manifest.credentials.isEmpty) { try await restoreCredentials() }
+        await restore("quotas", !manifest.quotas.isEmpty) { try await restoreQuotas() }
+        await restore("ACLs", !manifest.rules.isEmpty) { try await restoreRules() }
+        return failures
+    }
+
+    private func restoreSettings(hasOwnTopics: Bool) async throws -> Int {
+        let known = Set(try await client.nodeConfigs(nil).map(\.name))
+        var changes = manifest.settings.filter { !known.contains($0.key) }.sorted { $0.key < $1.key }
+        if hasOwnTopics {
+            // The restored topics get their former retention as settings of their own.
+            let left = changes.map(\.key).filter { $0.hasPrefix("log.") }
+            changes.removeAll { left.contains($0.key) }
+            if !left.isEmpty {
+                Console.line("not restored, because they would apply to this cluster's own topics: \(left.joined(separator: ", "))")
+            }
+        }
+        if !isDryRun, !changes.isEmpty {
+            try await client.alterNodeConfigs(nil, changes.map { ConfigChange(key: $0.key, value: $0.value) })
+        }
+        return changes.count
+    }
+
+    private func restoreGroupSettings() async throws -> Int {
+        var count = 0
+        for settings in manifest.groups {
+            let about = "group \(settings.group)"
+            let describe = DescribeConfigsRequest.with {
+                $0.resources = [
+                    .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (Self.groupResource, settings.group, nil) }
+                ]
+            }
+            let known = try await client.send(describe, to: .controller).results.flatMap(\.configs)
+                .filter { $0.configSource == ConfigSource.group.rawValue }.map(\.name)
+            let changes = settings.configs.filter { !known.contains($0.key) }.sorted { $0.key < $1.key }
+            guard !changes.isEmpty else { continue }
+            count += 1
+            guard !isDryRun else { continue }
+            var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
+            (resource.resourceType, resource.resourceName) = (Self.groupResource, settings.group)
+            resource.configs = changes.map { change in .with { ($0.name, $0.value) = (change.key, change.value) } }
+            let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
+            try await client.retrying { [client] () async throws(KafkaClientError) in
+                for result in try await client.send(request, to: .controller).responses where !result.errorCode.isNone {
+                    throw .refused(result.errorCode, about: about, detail: result.errorMessage)
+                }
+            }
+        }
+        return count
+    }
+
+    /// A user that exists keeps its credentials and gets no others, so that an old password does not become valid for it.
+    private func restoreCredentials() async throws -> Int {
+        let known = Set(try await client.users().map(\.name))
+        let missing = manifest.credentials.filter { !known.contains($0.user) }
+        for item in missing where !isDryRun {
+            var upsertion = AlterUserScramCredentialsRequest.ScramCredentialUpsertion()
+            (upsertion.name, upsertion.mechanism) = (item.user, Int8(item.mechanism.rawValue))
+            (upsertion.iterations, upsertion.salt) = (item.credential.iterations, ByteBuffer(bytes: item.credential.salt))
+            upsertion.storedKey = ByteBuffer(bytes: item.credential.storedKey)
+            upsertion.serverKey = ByteBuffer(bytes: item.credential.serverKey)
+            let request = AlterUserScramCredentialsRequest.with { $0.upsertions = [upsertion] }
+            try await client.retrying { [client] () async throws(KafkaClientError) in
+                for result in try await client.send(request, to: .controller).results where !result.errorCode.isNone {
+                    throw .refused(result.errorCode, about: "user \(result.user)", detail: result.errorMessage)
+                }
+            }
+        }
+        return missing.count
+    }
+
+    private func restoreQuotas() async throws -> Int {
+        let known = Dictionary(try await client.quotas().map { ($0.entity, $0.quotas) }) { first, _ in first }
+        var count = 0
+        for item in manifest.quotas {
+            let missing = item.values.filter { known[item.entity]?[$0.key.rawValue] == nil }
+            count += missing.count
+            guard !isDryRun, !missing.isEmpty else { continue }
+            try await client.setQuotas(
+                of: item.entity, Dictionary(uniqueKeysWithValues: missing.map { ($0.key.rawValue, Double?($0.value)) }))
+        }
+        return count
+    }
+
+    private func restoreRules() async throws -> Int {
+        let known = Set(try await client.rules())
+        let missing = manifest.rules.filter { !known.contains($0) }
+        for first in stride(from: 0, to: missing.count, by: Self.rulesPerRequestMax) where !isDryRun {
+            try await client.addRules(Array(missing[first...].prefix(Self.rulesPerRequestMax)))
+        }
+        return missing.count
+    }
+}

@@ -1,0 +1,134 @@
+import ClusterMetadata
+import ClusterTools
+import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+import NodeConfig
+import ObjectStorage
+import RecordLog
+
+/// The cluster that a restore fills, as it was when the restore began.
+struct RestoreTarget {
+    let client: KafkaClient
+    let clusterID: String
+    /// The ids of its topics, by name.
+    let topics: [String: String]
+    /// False while a node runs release 0.2.0 or earlier.
+    let knowsOwners: Bool
+    private let nodes: [Int32]
+    private let replicationFactor: Int16?
+
+    /// How long the command waits for one topic's partitions to scan their objects.
+    private static let patience: Duration = .seconds(3600)
+
+    init(_ client: KafkaClient, replicationFactor: Int16?) async throws {
+        let (view, accounts) = (try await client.cluster(topics: nil), try await client.accounts())
+        guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
+        (self.client, self.clusterID, self.replicationFactor) = (client, clusterID, replicationFactor)
+        topics = Dictionary(view.topics.filter { !$0.isInternal }.map { ($0.name, "\($0.id)") }) { first, _ in first }
+        nodes = accounts.map(\.node)
+        knowsOwners = accounts.allSatisfy { $0.account.release != nil }
+    }
+
+    /// Checks that every node would read the archive that the command reads. Otherwise the topics would come back empty.
+    func requireArchive(_ address: StoreAddress, ownedBy owner: ArchiveOwner?, readOnly: Bool) async throws {
+        guard knowsOwners else {
+            guard owner == nil else {
+                throw ArchiveProblem("this archive has a manifest, which release 0.2.0 cannot use: upgrade all nodes")
+            }
+            return
+        }
+        for node in nodes {
+            guard let configured = try await client.nodeFacts(node)[OwnKey.archive.rawValue] else {
+                throw ArchiveProblem("node \(node) has no archive: set `archive` on every node, and restart the nodes")
+            }
+            // The nodes may reach the same store through another endpoint.
+            let theirs = try StoreAddress(configured, endpoint: nil, region: nil)
+            guard theirs.bucket == address.bucket, theirs.prefix == address.prefix else {
+                throw ArchiveProblem(
+                    "node \(node) uses the archive \(configured), but this command reads s3://\(address.bucket)/\(address.prefix): "
+                        + "correct whichever is wrong")
+            }
+        }
+        let used = try await client.nodeConfigs(nil).first { $0.name == BrokerConfigs.archiveID.name }?.value ?? ""
+        guard readOnly || used.isEmpty || used == owner?.archiveID else {
+            throw ArchiveProblem("the cluster already owns another archive: restore into a new cluster, or use --read-only")
+        }
+    }
+
+    func state(of name: String, restoredFrom source: ClusterManifest.Topic, readOnly: Bool) async throws -> PlannedTopic.State {
+        guard let id = topics[name] else { return .new }
+        guard source.isArchived, id != source.id else { return .present }
+        let origin = try await client.topicConfigs(name).first { $0.name == TopicConfigs.archiveOrigin.name }?.value.flatMap {
+            ArchiveOrigin($0)
+        }
+        return origin?.topicID == source.id && origin?.isReadOnly == readOnly ? .present : .conflict
+    }
+
+    /// The values that a new topic gets for the settings that it does not set.
+    /// - Parameter name: a topic that does not exist. It is not created.
+    func topicDefaults(probing name: String) async throws -> [String: String] {
+        let request = CreateTopicsRequest.with {
+            $0.validateOnly = true
+            $0.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, 1) }]
+        }
+        let result = try await client.retrying { [client] () async throws(KafkaClientError) in
+            guard let result = try await client.send(request, to: .controller).topics.first else { throw .invalid("the response is empty") }
+            let code = result.errorCode.isNone ? result.topicConfigErrorCode : result.errorCode
+            guard code.isNone else { throw .refused(code, about: "topic \(name)", detail: result.errorMessage) }
+            return result
+        }
+        return Dictionary((result.configs ?? []).compactMap { config in config.value.map { (config.name, $0) } }) { $1 }
+    }
+
+    func create(_ topic: PlannedTopic, configs: [String: String], validateOnly: Bool) async throws {
+        let new = NewTopic(
+            name: topic.name, partitions: topic.restore.partitionCount, replicationFactor: replicationFactor,
+            configs: configs.sorted { $0.key < $1.key }.map { ConfigChange(key: $0.key, value: $0.value) })
+        try await client.createTopics([new], validateOnly: validateOnly)
+    }
+
+    /// Waits until all partitions of a topic can be read, and checks that they have what the archive has.
+    /// - Returns: the offsets of each partition.
+    func awaitRecords(of topic: PlannedTopic) async throws -> [TopicPartition: Range<Int64>] {
+        let partitions = try await client.waitForTopic(topic.name).partitions.map { TopicPartition(topic.name, $0.index) }
+        let extents = try await awaitExtents(of: partitions, topic.name)
+        for part in topic.restore.parts where topic.state == .new {
+            let partition = TopicPartition(topic.name, part.history.place.partition)
+            // Compaction may have removed the offsets right before a cut.
+            let needed =
+                part.cut == nil ? part.endOffset : part.history.objects.last { $0.name.baseOffset <= part.endOffset }?.name.baseOffset
+            guard let end = extents[partition]?.upperBound, end >= needed ?? 0 else {
+                throw ArchiveProblem(
+                    "partition \(partition) should reach offset \(part.endOffset), but the nodes did not find its records. "
+                        + "Check that they use the same archive.endpoint as this command")
+            }
+        }
+        return extents
+    }
+
+    private func awaitExtents(of partitions: [TopicPartition], _ topic: String) async throws -> [TopicPartition: Range<Int64>] {
+        let end = ContinuousClock.now + Self.patience
+        while true {
+            var failure: KafkaClientError
+            do throws(KafkaClientError) {
+                let (first, last) = (
+                    try await client.offsets(of: .earliest, in: partitions), try await client.offsets(of: .latest, in: partitions)
+                )
+                if last.count == partitions.count {
+                    return Dictionary(uniqueKeysWithValues: last.map { ($0.key, min(first[$0.key] ?? 0, $0.value)..<$0.value) })
+                }
+                failure = .refused(.unknownTopicOrPartition, about: "topic \(topic)", detail: nil)
+            } catch {
+                failure = error
+            }
+            guard failure.isRetriable else { throw failure }
+            // The client has retried for its whole timeout, so this is no passing error.
+            let trouble = try await client.accounts().flatMap(\.account.archives).first { $0.topic == topic && $0.trouble != nil }?.trouble
+            guard trouble == nil, ContinuousClock.now < end else {
+                throw ArchiveProblem("\(trouble ?? "\(failure)"). The nodes keep trying: remove the cause, and run the command again")
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+    }
+}
