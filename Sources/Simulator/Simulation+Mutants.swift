@@ -7,9 +7,7 @@ extension Simulation {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.
-        case .repairRevivesRecords: false
-        // `RecoveryPointTests` catches these.
-        case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload, .compactionPassesRecoveryPoint: false
+        case .repairRevivesRecords, .compactionPassesRecoveryPoint: false
         // `ArchiveOwnerTests` catches these.
         case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
             .archiveDelayRestarted, .lostManifestPageKept:
@@ -252,6 +250,12 @@ extension Simulation {
             quiet(&profile, nodes: 1)
             (profile.traffic.transactors, profile.limits.recordLog.abortedPerSegment) = (3, 1)
             profile.traffic.isArchived = mutant == .archivedAbortsForgotten
+        case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload:
+            // Slow messages keep the markers of a commit apart.
+            quiet(&profile, nodes: 3)
+            (profile.duration, profile.delayMax) = (.seconds(8), .milliseconds(10))
+            (profile.traffic.transactors, profile.limits.recordLog.abortedPerSegment) = (2, 5)
+            profile.traffic.isArchived = true
         case .newestRecordCleaned, .cleanedOffsetsMove: profile.traffic.keyedProducers = 3
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
             .offsetsCountEarly:

@@ -163,7 +163,7 @@ extension SimulatedWorld {
         try ManifestCheck.run(in: self)
         try verifyOffsetFiles()
         try verifyPublished()
-        try verifyRestore()
+        try restoreCheck.run(in: self)
         try HealthCheck(self).run()
     }
 

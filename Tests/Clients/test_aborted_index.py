@@ -86,6 +86,7 @@ def test_records_that_were_aborted_before_their_upload_stay_hidden(new_cluster, 
     for node in cluster.nodes:
         until("the local segments are deleted", lambda: len(list(node.directory.glob("data/partitions/*/*.log"))) <= 1)
     check_consumers(cluster, committed)
+    cluster.nodes[0].martlet("archive", "flush")
 
     for node in cluster.nodes:
         node.kill()

@@ -128,6 +128,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
         until(lambda: segment_bytes(node) < 5 << 20, f"{node.address} keeps records that are archived")
     check(cluster)
     assert not any("If-None-Match" in node.log.read_text() for node in cluster.nodes), "SeaweedFS knows it"
+    cluster.nodes[0].martlet("archive", "flush")
     # All machines are lost.
     for node in cluster.nodes:
         node.kill()

@@ -79,9 +79,9 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     assert listed(node, "t", "earliest") == [0] and listed(node, "t", "latest-tiered") == [2]
     assert f"in {count} partitions read" in archive(store, "verify")
     store.faults["GET"].append("NoSuchKey")
-    assert "is missing: the store lists it" in archive(store, "verify", status=1)
-    store.faults["GET"].append("was deleted")
-    assert "was deleted after the listing" in archive(store, "verify")
+    assert "are missing from the archive" in archive(store, "verify", status=1)
+    store.faults["GET"].append("changes a byte")
+    assert "is damaged" in archive(store, "verify", status=1)
 
 
 def test_new_records_do_not_wait_for_old_ones_in_the_same_fetch(store: FaultyStore, start: Start) -> None:

@@ -29,6 +29,11 @@ import Testing
     ])
     func anEdgeCaseCatchesItWithinFifteenSeeds(mutant: Mutant, words: String) { expectCaught(mutant, seeds: 15, by: words) }
 
+    @Test(arguments: [Mutant.restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload])
+    func theCheckOfRestoresCatchesItWithinFifteenSeeds(mutant: Mutant) {
+        expectCaught(mutant, seeds: 15, by: "a restore to the recovery point")
+    }
+
     /// About one seed in three catches these, or more.
     @Test(arguments: [
         Mutant.answerBeforeSync, .stalledEntriesDropped, .offsetsNotRebuilt, .leaveUnlogged, .answerBeforeQuorum, .newestRecordCleaned,

@@ -33,7 +33,9 @@ import Testing
         // Too rare for forty seeds: a disk that fills up to the last byte during a journal write, and a sequence gap that is not retriable.
         // `PartitionRegressionTests` scripts the second.
         // Only four of these seeds run the edge cases, and their faults can prevent the next three. `WholeNodeMutantTests` reaches those.
+        // Only one of them archives transactions. The mutants of recovery points reach `restoreCut`.
         let rare: Set<Coverage> = [
+            .restoreCut,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         let missing = Coverage.allCases.filter { !rare.contains($0) && !reached.contains($0) }

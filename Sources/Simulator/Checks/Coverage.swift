@@ -31,6 +31,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case archiveMerged
     /// A new cluster restored records from the archive of a lost cluster.
     case recordsRestored
+    /// A new cluster dropped transactions that had committed after the recovery point.
+    case restoreCut
     /// Committed offsets were copied to the archive.
     case offsetsCopied
     /// Records were published to another system.

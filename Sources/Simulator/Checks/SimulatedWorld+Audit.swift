@@ -11,6 +11,7 @@ extension SimulatedWorld {
         if groups.isEmpty { createTopics() }
         check { () throws(SimulationFailure) in try compareReplicas() }
         check { () throws(SimulationFailure) in try BitRot.checkHealthyDisks(in: self) }
+        restoreCheck.observe(self)
         var rot = bitRot
         rot?.strike(in: self)
         bitRot = rot

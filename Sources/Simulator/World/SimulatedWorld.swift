@@ -46,6 +46,7 @@ final class SimulatedWorld {
     /// The archive, and the system that the first topic is published to; nil without tiered storage.
     let (archive, published): (SimulatedStore?, PublishedHistory?)
     private let isRestored: Bool
+    let restoreCheck = RestoreCheck()
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
     var readOnlyHistory = ReadOnlyHistory()
@@ -97,7 +98,7 @@ final class SimulatedWorld {
         if profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits { profile.limits.archive.shrink(using: &chance) }
         archive =
             profile.traffic.isArchived
-            ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.archive) : nil
+            ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.restoreCheck.source) : nil
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
         // In half of the seeds, the old release does not support compaction.
@@ -110,13 +111,14 @@ final class SimulatedWorld {
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
         var identity = random.fork()
         topics =
-            lost.map { lost in lost.topics.map { lost.restored($0, using: &identity) } }
+            lost.map { lost in lost.topics.compactMap { lost.restoreCheck.restored($0, using: &identity) } }
             ?? Self.topics(profile, on: everybody, using: &identity)
         compacted =
-            lost.map { $0.restored($0.compacted, using: &identity) }
+            lost?.restoreCheck.restored(lost?.compacted, using: &identity)
             ?? Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
-        transactional =
+        let fresh =
             profile.traffic.transactors > 0 ? Self.transactionalTopic(profile, after: compacted, on: everybody, using: &chance) : nil
+        transactional = lost?.restoreCheck.restored(lost?.transactional, using: &identity) ?? fresh
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
         self.random = random
         for index in 0..<profile.nodes {

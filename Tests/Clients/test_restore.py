@@ -1,0 +1,308 @@
+"""A restore gives a state that applications can continue from, or says why it cannot."""
+
+import json
+import os
+import pathlib
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from confluent_kafka import KafkaError, Producer, TopicPartition
+
+from adapters import Confluent, Java
+from harness import released
+from harness import store as s3
+from harness.cluster import Cluster
+from harness.faulty_store import FaultyStore
+from harness.logins import SCRAM_256, Login, ask_kafka_python
+from harness.node import Node, binary
+from harness.records import Record
+from harness.waiting import DEADLINE
+from test_archive import archiving_cluster, archiving_node, until
+
+pytestmark = pytest.mark.sleeps(seconds=90)
+
+NewNode = Callable[..., Node]
+
+# Nothing but a flush takes a recovery point or uploads a few records.
+CONFIG = {"archive": "s3://records/test", "log.retention.check.interval.ms": "300"}
+TIERED = {"remote.storage.enable": "true"}
+SECURED = {
+    "sasl.enabled.mechanisms": SCRAM_256,
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+}
+
+
+def restore(node: Node, *words: str, status: int = 0) -> str:
+    """The archive's settings come from the node's file."""
+    return node.martlet("archive", "restore", "--config", str(node.config), *words, status=status, **s3.VARIABLES)
+
+
+def inspect(node: Node, *words: str, status: int = 0) -> str:
+    """Runs `archive list` or `archive verify`, which need no cluster."""
+    command = [binary(), "archive", *words, "--config", str(node.config)]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
+    assert done.returncode == status, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def flush(node: Node) -> None:
+    node.martlet("archive", "flush")
+
+
+def objects(endpoint: str, under: str = "") -> dict[str, str]:
+    """The checksum of each object, by name."""
+    pages = s3.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket="records", Prefix=f"test/{under}")
+    return {found["Key"]: found["ETag"] for page in pages for found in page.get("Contents", [])}
+
+
+def archived_end(node: Node, topic: str) -> int:
+    """By the manifest. The topic has one partition."""
+    lines = [json.loads(line) for line in inspect(node, "list", "--output", "json").splitlines() if line.startswith("{")]
+    return sum(line["records"] for line in lines if line["topic"] == topic)
+
+
+def values(node: Node | Cluster, topic: str, partition: int = 0) -> list[bytes]:
+    return [record.value for record in Confluent(node.address).replay(topic, partition)]
+
+
+def write(node: Node, topic: str, texts: list[bytes], partition: int = 0, **fields: Any) -> None:
+    Confluent(node.address).produce(topic, partition, [Record(text, **fields) for text in texts])
+
+
+def commit(node: Node, group: str, topic: str, offset: int) -> None:
+    line = json.dumps({"group": group, "topic": topic, "partition": 0, "offset": offset})
+    node.martlet("groups", "import", "-", "--execute", password=line)
+
+
+def committed(node: Node, group: str, topic: str) -> int:
+    consumer = Confluent(node.address).consumer(**{"group.id": group})
+    try:
+        return consumer.committed([TopicPartition(topic, 0)], DEADLINE)[0].offset
+    finally:
+        consumer.close()
+
+
+def process(node: Node, end: int) -> None:
+    """An exactly-once application. It copies `in` to `out` and, padded, to `audit`, and keeps the last input in `state`."""
+    consumer = Confluent(node.address).consumer(**{"group.id": "app", "isolation.level": "read_committed"})
+    producer = Producer({"bootstrap.servers": node.address, "transactional.id": "app"})
+    producer.init_transactions(DEADLINE)
+    position = max(0, committed(node, "app", "in"))
+    consumer.assign([TopicPartition("in", 0, position)])
+    while position < end:
+        batch = [message for message in consumer.consume(min(10, end - position), DEADLINE) if not message.error()]
+        producer.begin_transaction()
+        for message in batch:
+            producer.produce("out", message.value(), partition=0)
+            producer.produce("audit", message.value().ljust(1000), partition=0)
+            producer.produce("state", message.value().ljust(1000), key=b"last", partition=0)
+        position = batch[-1].offset() + 1
+        producer.send_offsets_to_transaction([TopicPartition("in", 0, position)], consumer.consumer_group_metadata(), DEADLINE)
+        producer.commit_transaction(DEADLINE)
+    consumer.close()
+
+
+def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Callable[..., Cluster], real_store: s3.RealStore) -> None:
+    config = {**CONFIG, "limits.archive.object-bytes-max": "30000", "log.cleaner.backoff.ms": "100"}
+    compacted = {**TIERED, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"}
+    lost = archiving_cluster(new_cluster, real_store.endpoint, config)
+    node, inputs = lost.nodes[0], [b"%d" % number for number in range(200)]
+    for topic in ("in", "out", "audit", "state"):
+        Confluent(lost.address).create_topic(topic, 1, compacted if topic == "state" else TIERED)
+    write(node, "in", inputs)
+    process(node, 50)
+    flush(node)
+    # `audit` and `state` fill objects after the recovery point, but `out` does not.
+    process(node, 200)
+    until(lambda: min(archived_end(node, "audit"), archived_end(node, "state")) > 150, "full objects are not uploaded")
+    assert archived_end(node, "out") <= 55
+    for each in lost.nodes:
+        each.kill()
+
+    cluster = archiving_cluster(new_cluster, real_store.endpoint, config)
+    node, before = cluster.nodes[1], objects(real_store.endpoint)
+    planned = restore(node, "--dry-run")
+    assert "recovery point: 20" in planned and " s ago" in planned and "audit-0: offsets 65 to " in planned, planned
+    assert objects(real_store.endpoint) == before and not set(Confluent(cluster.address).topics()) & {"in", "out"}
+    assert "audit-0: offsets 65 to " in restore(node)
+    assert committed(node, "app", "in") == 50
+    assert values(cluster, "out") == [value.strip() for value in values(cluster, "audit")] == inputs[:50]
+    assert values(cluster, "state")[-1].strip() == inputs[49]
+
+    process(node, 200)
+    assert values(cluster, "out") == [value.strip() for value in values(cluster, "audit")] == inputs
+    assert [record.value.strip() for record in Java(cluster.address).replay("audit", 0)] == inputs
+    # The new owner's archive is complete in its turn.
+    flush(node)
+    inspect(node, "verify")
+    for each in cluster.nodes:
+        each.kill()
+    third = archiving_cluster(new_cluster, real_store.endpoint, config).nodes[0]
+    assert "dropped" not in restore(third)
+    assert committed(third, "app", "in") == 200 and [value.strip() for value in values(third, "audit")] == inputs
+
+
+def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(new_node: NewNode, real_store: s3.RealStore) -> None:
+    endpoint, long_ago = real_store.endpoint, int(time.time() - 300 * 86400) * 1000
+    lost = archiving_node(new_node, endpoint, {**CONFIG, **SECURED, "log.retention.bytes": "-1"})
+    client = Confluent(lost.address)
+    lost.martlet("cluster", "configure", "log.retention.ms=-1")
+    lost.martlet("users", "set", "alice", password="secret")
+    lost.martlet("acls", "add", "alice", "--producer", "--topic", "ledger")
+    lost.martlet("quotas", "set", "--principal", "alice", "producer_byte_rate=1000000")
+    # SeaweedFS does not list what is under a name that ends in `.versions`.
+    for topic in ("ledger", "document.versions", "empty", "deleted"):
+        client.create_topic(topic, 1, {**TIERED, "max.message.bytes": "5000"})
+    client.create_topic("local", 2, {"cleanup.policy": "compact"})
+    for topic in ("ledger", "document.versions", "deleted"):
+        write(lost, topic, [b"a", b"b"], timestamp=long_ago)
+    flush(lost)
+    bucket = s3.client(endpoint)
+    (left_over,) = objects(endpoint, "topics/deleted/")
+    content = bucket.get_object(Bucket="records", Key=left_over)["Body"].read()
+    client.delete_topic("deleted")
+    until(lambda: not objects(endpoint, "topics/deleted/"), "the objects of a deleted topic stay")
+    client.create_partitions("ledger", 3)
+    client.change_configs("ledger", {"max.message.bytes": "6000"}, [])
+    flush(lost)
+    access = [lost.martlet(command, "list") for command in ("users", "acls", "quotas")]
+    lost.kill()
+    bucket.put_object(Bucket="records", Key=left_over, Body=content)
+    for name in ("topics/R&D notes.txt", "topics/ledger/a&b/0/x.log", "groups/R&D.json"):
+        bucket.put_object(Bucket="records", Key=f"test/{name}", Body=b"not of Martlet")
+
+    # The new nodes' own file would keep only one byte of each partition.
+    node = archiving_node(new_node, endpoint, {**CONFIG, **SECURED, "log.retention.bytes": "1"})
+    inspect(node, "verify")
+    said = restore(node)
+    assert "is left out, because it was deleted" in said and "local: created empty" in said and "ledger gets retention.bytes=-1" in said, said
+    client = Confluent(node.address)
+    assert {"ledger", "document.versions", "empty", "local"} == {name for name in client.topics() if not name.startswith("__")}
+    assert client.watermarks("ledger", 2) == (0, 0) and client.watermarks("local", 1) == (0, 0)
+    assert "6000" in node.martlet("topics", "describe", "ledger")
+    assert "log.retention.ms" in node.martlet("cluster", "configure")
+    assert [node.martlet(command, "list") for command in ("users", "acls", "quotas")] == access
+    ask_kafka_python(f"127.0.0.1:{node.login_port}", Login(SCRAM_256, "alice", "secret"))
+    # Retention has run when it has emptied a topic that is not protected.
+    client.create_topic("expiring", 1, {"retention.ms": "1"})
+    write(node, "expiring", [b"a"], timestamp=long_ago)
+    until(lambda: client.watermarks("expiring", 0)[0] == 1, "retention does not run")
+    assert values(node, "ledger") == values(node, "document.versions") == [b"a", b"b"]
+
+
+@pytest.fixture
+def lost(new_node: NewNode, store: FaultyStore) -> Node:
+    """A running node that has archived the topic `t`, in three objects, and the offset of a group."""
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    Confluent(node.address).create_topic("t", 1, {**TIERED, "local.retention.ms": "1", "segment.ms": "100"})
+    for value in (b"a", b"b", b"c"):
+        write(node, "t", [value])
+        commit(node, "readers", "t", 1)
+        flush(node)
+    return node
+
+
+def test_a_wrong_prefix_fails_before_anything_changes(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    lost.kill()
+    node, before = archiving_node(new_node, store.endpoint, {**CONFIG, "archive": "s3://records/typo"}), objects(store.endpoint)
+    assert "there is no archive at" in restore(node, status=1)
+    assert "there is no archive at" in inspect(node, "verify", status=1)
+    assert "uses the archive s3://records/typo" in restore(node, "--archive", CONFIG["archive"], status=1)
+    assert "t" not in Confluent(node.address).topics() and objects(store.endpoint) == before
+
+
+def test_a_different_topic_of_the_same_name_gets_no_offsets(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    lost.kill()
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    Confluent(node.address).create_topic("t", 1, TIERED)
+    write(node, "t", [b"new", b"new"])
+    assert "a different topic with that name" in restore(node, status=1)
+    assert committed(node, "readers", "t") < 0
+    assert "old: 3 records restored" in restore(node, "t", "--as", "old")
+    assert values(node, "old") == [b"a", b"b", b"c"] and committed(node, "readers", "old") == 1
+    assert values(node, "t") == [b"new", b"new"]
+    assert "already uses these archived records" in restore(node, "old", "--as", "again", status=1)
+    assert "old " in node.martlet("archive", "status")
+
+
+def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    node, before = archiving_node(new_node, store.endpoint, CONFIG), objects(store.endpoint)
+    assert "3 records restored" in restore(node, "--read-only")
+    write(node, "t", [b"rehearsed"])
+    assert values(node, "t") == [b"a", b"b", b"c", b"rehearsed"] and committed(node, "readers", "t") == 1
+    node.martlet("archive", "status")
+    Confluent(node.address).delete_topic("t")
+    assert node.stop() == 0
+    # The owner itself can restore a copy too.
+    restore(lost, "t", "--as", "copy", "--read-only")
+    assert values(lost, "copy") == [b"a", b"b", b"c"]
+    Confluent(lost.address).delete_topic("copy")
+    write(lost, "t", [b"d"])
+    flush(lost)
+    after = objects(store.endpoint)
+    assert all(after.get(name) == tag for name, tag in before.items() if "/topics/t/" in name or "/owner" in name)
+    inspect(lost, "verify")
+    assert archived_end(lost, "t") == 4
+
+
+@pytest.mark.parametrize(("gone", "left"), [(0, [b"b", b"c"]), (2, [b"a", b"b"])], ids=["first", "last"])
+def test_a_missing_object_fails_every_check(lost: Node, new_node: NewNode, store: FaultyStore, gone: int, left: list[bytes]) -> None:
+    until(lambda: Java(lost.address).call("list-offsets", topic="t", partitions=[0], which="earliest-local")["0"] == 3, "records stay local")
+    s3.client(store.endpoint).delete_object(Bucket="records", Key=sorted(objects(store.endpoint, "topics/"))[gone])
+    missing = f"t-0: offsets {gone} to {gone} are missing from the archive"
+    assert missing in inspect(lost, "verify", status=1)
+    consumer = Confluent(lost.address).consumer(**{"group.id": "unused"})
+    consumer.assign([TopicPartition("t", 0, gone)])
+    message = consumer.poll(DEADLINE)
+    consumer.close()
+    assert message is not None and message.error().code() == KafkaError.INVALID_MSG
+    until(lambda: "lacks 1 of its archived objects" in lost.martlet("doctor", status=None), "the doctor finds nothing")
+    until(lambda: "failing" in lost.martlet("archive", "status", status=None), "the status shows nothing")
+    for command in (["archive", "status"], ["doctor"]):
+        lost.martlet(*command, status=1)
+    lost.kill()
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    assert missing in restore(node, status=1) and "t" not in Confluent(node.address).topics()
+    restore(node, "--skip-gaps")
+    assert values(node, "t") == left
+
+
+def test_a_node_notices_missing_objects_that_nobody_reads(new_node: NewNode, store: FaultyStore) -> None:
+    node = archiving_node(new_node, store.endpoint, {**CONFIG, "limits.archive.audit-interval-ms": "200"})
+    Confluent(node.address).create_topic("t", 1, TIERED)
+    write(node, "t", [b"a"])
+    flush(node)
+    bucket, (name,) = s3.client(store.endpoint), objects(store.endpoint, "topics/")
+    content = bucket.get_object(Bucket="records", Key=name)["Body"].read()
+    bucket.delete_object(Bucket="records", Key=name)
+    until(lambda: "lacks 1 of its archived objects" in node.martlet("cluster", "status", status=None), "the verdict shows nothing")
+    bucket.put_object(Bucket="records", Key=name, Body=content)
+    until(lambda: "lacks" not in node.martlet("cluster", "status", status=None), "the problem stays")
+
+
+@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
+def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: NewNode, real_store: s3.RealStore, tmp_path: pathlib.Path) -> None:
+    config = {**CONFIG, "limits.archive.delay-max-ms": "200", "archive.endpoint": real_store.endpoint}
+    old = new_node(config, start=False)
+    old.program, old.environment = released.V0_2.unpack_program(tmp_path), s3.VARIABLES
+    old.start()
+    old.martlet("cluster", "configure", "log.retention.ms=-1")
+    for topic in ("ledger", "later"):
+        until(lambda: "created" in old.martlet("topics", "create", topic, "--config", "remote.storage.enable=true", status=None), "no tiered storage")
+        write(old, topic, [b"a", b"b"], timestamp=int(time.time() - 300 * 86400) * 1000)
+    commit(old, "readers", "ledger", 1)
+    until(lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2 and bool(objects(real_store.endpoint, "groups/")), "not archived")
+    old.kill()
+
+    node = archiving_node(new_node, real_store.endpoint, CONFIG)
+    said = restore(node, "ledger")
+    assert "there is no recovery point for ledger" in said and "ledger gets retention.ms=-1" in said, said
+    assert values(node, "ledger") == [b"a", b"b"] and committed(node, "readers", "ledger") == 1
+    # The archive has a manifest now, which still names the other topic.
+    assert "no manifest" not in inspect(node, "verify")
+    assert "later: 2 records restored" in restore(node)
+    assert values(node, "later") == [b"a", b"b"]
