@@ -46,6 +46,7 @@ final class SimulatedWorld {
     /// The archive, and the system that the first topic is published to; nil without tiered storage.
     let (archive, published): (SimulatedStore?, PublishedHistory?)
     private let isRestored: Bool
+    let restoreCheck = RestoreCheck()
     var producerIDs = ProducerIDs()
     /// Which partitions were read without a majority, and when.
     var readOnlyHistory = ReadOnlyHistory()
@@ -80,7 +81,9 @@ final class SimulatedWorld {
         SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
         if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
         if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
+        if seed % 8 == 6, mutant == nil { profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed) }
         adjust(&profile)
+        if lost == nil { ConsumerGroupWorkload.adjust(&profile, seed: seed) }
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
         if profile.hasBitRot, profile.nodes > 2 {
             // With a second bad disk, the last healthy copy of a record could be lost.
@@ -95,26 +98,27 @@ final class SimulatedWorld {
         if profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits { profile.limits.archive.shrink(using: &chance) }
         archive =
             profile.traffic.isArchived
-            ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.archive) : nil
+            ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.restoreCheck.source) : nil
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
         // In half of the seeds, the old release does not support compaction.
         let former = FeatureLevel.first...(chance.chance(0.5) ? .first : .compaction)
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
-        let features = isRecent || !profile.edgeCases.isEmpty ? recent : former
+        let features = isRecent || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
         var identity = random.fork()
         topics =
-            lost.map { lost in lost.topics.map { lost.restored($0, using: &identity) } }
+            lost.map { lost in lost.topics.compactMap { lost.restoreCheck.restored($0, using: &identity) } }
             ?? Self.topics(profile, on: everybody, using: &identity)
         compacted =
-            lost.map { $0.restored($0.compacted, using: &identity) }
+            lost?.restoreCheck.restored(lost?.compacted, using: &identity)
             ?? Self.compactedTopic(profile, after: topics, on: everybody, using: &chance)
-        transactional =
+        let fresh =
             profile.traffic.transactors > 0 ? Self.transactionalTopic(profile, after: compacted, on: everybody, using: &chance) : nil
+        transactional = lost?.restoreCheck.restored(lost?.transactional, using: &identity) ?? fresh
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
         self.random = random
         for index in 0..<profile.nodes {
