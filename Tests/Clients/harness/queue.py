@@ -1,8 +1,10 @@
-"""SeaweedFS with its message queue, on loopback, and a reader of what the queue has on disk."""
+"""SeaweedFS with its message queue, on loopback, and readers of its files and its subscriptions."""
 
 import http.client
 import json
+import os
 import pathlib
+import queue
 import shutil
 import socket
 import subprocess
@@ -12,6 +14,7 @@ import urllib.parse
 from collections.abc import Iterator
 
 from harness.store import free_pairs, weed, weed_server
+from harness.waiting import DEADLINE
 
 
 class SeaweedQueue:
@@ -20,12 +23,13 @@ class SeaweedQueue:
     def __init__(self, flush_seconds: int = 5) -> None:
         weed()  # skips before anything is made
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-queue-"))
-        master, volume, self.filer_port, self.broker_port = free_pairs(4)
+        master, volume, self.filer_port, self.broker_port, self.agent_port = free_pairs(5)
         # The broker listens on all addresses: it has no flag for that.
         broker = ["-ip=127.0.0.1", f"-port={self.broker_port}", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
         self.commands = {
             "filer": weed_server(self.directory, master, volume, self.filer_port),
             "broker": [weed(), "mq.broker", *broker],
+            "agent": [weed(), "mq.agent", "-ip=127.0.0.1", f"-port={self.agent_port}", f"-broker={self.broker}"],
         }
         self.processes: dict[str, subprocess.Popen] = {}
 
@@ -46,7 +50,7 @@ class SeaweedQueue:
         with (self.directory / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(self.commands[name], cwd=self.directory, stdout=log, stderr=log)
         end = time.monotonic() + 90
-        while not (self._filer_answers() if name == "filer" else self._broker_listens()):
+        while not (self._filer_answers() if name == "filer" else self._listens(self.broker_port if name == "broker" else self.agent_port)):
             assert self.processes[name].poll() is None and time.monotonic() < end, self.log(name)[-2000:]
             time.sleep(0.1)
 
@@ -59,9 +63,9 @@ class SeaweedQueue:
         except OSError:
             return False
 
-    def _broker_listens(self) -> bool:
+    def _listens(self, port: int) -> bool:
         try:
-            socket.create_connection(("127.0.0.1", self.broker_port), timeout=1).close()
+            socket.create_connection(("127.0.0.1", port), timeout=1).close()
             return True
         except OSError:
             return False
@@ -77,6 +81,33 @@ class SeaweedQueue:
         for name in list(self.processes):
             self.kill(name)
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
+        """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.
+
+        The agent passes on only values that are a `RecordValue`, and in any order.
+        """
+        import grpc
+
+        if "agent" not in self.processes:
+            self.start_one("agent")
+        requests: queue.Queue[bytes | None] = queue.Queue()
+        name = field(1, namespace.encode()) + field(2, topic.encode())
+        reset_to_earliest, partitions_max, window = 5, 8, 64
+        group = field(1, os.urandom(4).hex().encode()) + field(2, b"only")
+        requests.put(field(1, group + field(4, name) + field(6, reset_to_earliest) + field(11, partitions_max) + field(12, window)))
+        records = []
+        with grpc.insecure_channel(f"127.0.0.1:{self.agent_port}", options=[("grpc.enable_http_proxy", 0)]) as channel:
+            call = channel.stream_stream("/messaging_pb.SeaweedMessagingAgent/SubscribeRecord")
+            responses = call(iter(requests.get, None), timeout=DEADLINE)
+            try:
+                while len(records) < count:
+                    fields = _fields(next(responses))
+                    records.append((fields[2], fields.get(3, b""), fields[4] // 1_000_000))
+                    requests.put(field(2, fields[4]) + field(3, fields[2]))
+            finally:
+                requests.put(None)
+        return records
 
     # What is on disk
 
@@ -128,6 +159,15 @@ def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
         fields = _fields(content[at + 4 : at + 4 + size])
         yield fields.get(4, b""), fields.get(3, b"")
         at += 4 + size
+
+
+def field(number: int, value: bytes | int) -> bytes:
+    """One field of a protobuf message."""
+
+    def varint(rest: int) -> bytes:
+        return bytes([rest]) if rest < 128 else bytes([rest & 127 | 128]) + varint(rest >> 7)
+
+    return varint(number << 3) + varint(value) if isinstance(value, int) else varint(number << 3 | 2) + varint(len(value)) + value
 
 
 def _fields(message: bytes) -> dict[int, bytes | int]:

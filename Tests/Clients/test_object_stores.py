@@ -1,0 +1,234 @@
+"""The S3 client against real stores, behind a proxy and with every source of credentials, and reads of many archived objects."""
+
+import base64
+import http.server
+import json
+import os
+import pathlib
+import select
+import socket
+import subprocess
+import threading
+import time
+import urllib.parse
+from collections.abc import Callable, Iterator
+
+import pytest
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+
+from harness import store as s3
+from harness.faulty_store import FaultyStore
+from harness.isolation import run_isolated
+from harness.node import Node, binary
+from harness.ports import free_port
+from harness.store import Minio, RealStore
+from harness.waiting import DEADLINE, until
+from test_archive import QUICK, archiving_node, wait_until_archived
+
+pytestmark = pytest.mark.sleeps(seconds=80)
+
+NewNode = Callable[..., Node]
+Handle = Callable[[http.server.BaseHTTPRequestHandler], None]
+
+
+@pytest.fixture
+def serve() -> Iterator[Callable[[Handle], str]]:
+    """Starts HTTP servers on loopback, and returns their URLs."""
+    servers: list[http.server.HTTPServer] = []
+
+    def start(handle: Handle) -> str:
+        methods = {f"do_{method}": handle for method in ("GET", "PUT", "POST", "CONNECT")}
+        handler = type("Handler", (http.server.BaseHTTPRequestHandler,), {**methods, "log_message": lambda *_: None})
+        servers.append(http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), handler))
+        threading.Thread(target=servers[-1].serve_forever, daemon=True).start()
+        return f"http://127.0.0.1:{servers[-1].server_port}"
+
+    yield start
+    for server in servers:
+        server.shutdown()
+        server.server_close()
+
+
+def archive_only(node: Node, topic: str, values: list[bytes], partitions: int = 1) -> None:
+    """Writes the values to each partition, one batch each, and waits until the node has deleted its own copies."""
+    settings = ["remote.storage.enable=true", "local.retention.ms=1", "segment.ms=200"]
+    node.martlet("topics", "create", topic, "--partitions", str(partitions), *(f"--config={setting}" for setting in settings))
+    producer = Producer({"bootstrap.servers": node.address, "batch.num.messages": 1, "enable.idempotence": True})
+    for partition in range(partitions):
+        for value in values:
+            producer.produce(topic, value, partition=partition)
+    assert producer.flush(DEADLINE) == 0
+    wait_until_archived([node], topic)
+    segments = node.directory / "data/partitions"
+
+    def is_local() -> bool:
+        try:
+            return any(path.stat().st_size for path in segments.rglob("*.log"))
+        except FileNotFoundError:
+            return True
+
+    until("the node deletes archived records", lambda: not is_local(), pause=0.3)
+
+
+def reader(node: Node, topic: str, partitions: int = 1, start: int = 0, fetch_bytes: int = 1 << 20) -> Consumer:
+    settings = {"max.partition.fetch.bytes": fetch_bytes, "queued.max.messages.kbytes": 1024, "fetch.queue.backoff.ms": 20}
+    consumer = Consumer({"bootstrap.servers": node.address, "group.id": "reader", "enable.auto.commit": False, **settings})
+    consumer.assign([TopicPartition(topic, partition, start) for partition in range(partitions)])
+    return consumer
+
+
+def read_all(consumer: Consumer, count: int, pause: float = 0) -> dict[int, list[bytes]]:
+    values: dict[int, list[bytes]] = {}
+    end = time.monotonic() + DEADLINE
+    while (left := count - sum(map(len, values.values()))) > 0:
+        assert time.monotonic() < end, f"{left} records are missing"
+        for message in consumer.consume(min(left, 100), 0.2):
+            assert not message.error(), message.error()
+            values.setdefault(message.partition(), []).append(message.value())
+        time.sleep(pause)
+    consumer.close()
+    return values
+
+
+def test_a_real_store_is_used_through_a_proxy_with_encryption_and_foreign_names(
+    real_store: RealStore, new_node: NewNode, serve: Callable[[Handle], str]
+) -> None:
+    tunnels: list[tuple[str, str]] = []
+
+    def tunnel(request: http.server.BaseHTTPRequestHandler) -> None:
+        tunnels.append((request.path, request.headers["Proxy-Authorization"]))
+        with socket.create_connection(("127.0.0.1", real_store.port)) as store:
+            request.send_response(200)
+            request.end_headers()
+            other = {store: request.connection, request.connection: store}
+            try:
+                while data := (source := select.select(list(other), [], [])[0][0]).recv(1 << 16):
+                    other[source].sendall(data)
+            except ConnectionError:
+                return
+
+    bucket = s3.client(real_store.endpoint)
+    config = {**QUICK, "archive.proxy": serve(tunnel).replace("//", "//me:hush@"), "archive.encryption": "AES256"}
+    name = "records"
+    if isinstance(real_store, Minio):
+        # Object Lock rejects uploads without a checksum.
+        name = "locked"
+        bucket.create_bucket(Bucket=name, ObjectLockEnabledForBucket=True)
+        rule = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}
+        bucket.put_object_lock_configuration(Bucket=name, ObjectLockConfiguration=rule)
+        config |= {"archive": f"s3://{name}/test", "archive.encryption": "aws:kms", "archive.kms-key": Minio.KMS_KEY}
+    # The cache is so small that objects are read in parts.
+    node = archiving_node(new_node, real_store.endpoint, config | {"limits.archive.copies-bytes-max": "100000"})
+    values = [os.urandom(3000) for _ in range(100)]
+    archive_only(node, "t", values)
+    assert read_all(reader(node, "t", start=45), 55) == {0: values[45:]}
+    assert read_all(reader(node, "t"), 100) == {0: values}
+    assert set(tunnels) == {(f"127.0.0.1:{real_store.port}", "Basic " + base64.b64encode(b"me:hush").decode())}
+    assert "hush" not in node.log.read_text()
+    key = next(entry["Key"] for entry in bucket.list_objects_v2(Bucket=name, Prefix="test/topics/")["Contents"] if entry["Key"].endswith(".log"))
+    assert bucket.head_object(Bucket=name, Key=key)["ServerSideEncryption"] == config["archive.encryption"]
+
+    for odd in ("z&b", "z b+c", "z\x19", "zé%41"):
+        bucket.put_object(Bucket=name, Key=f"{key.rpartition('/')[0]}/{odd}", Body=b"foreign")
+    command = [binary(), "archive", "verify", "--archive", config["archive"], "--archive-endpoint", real_store.endpoint]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_reading_many_objects_keeps_no_file_open(store: FaultyStore, new_node: NewNode) -> None:
+    node = archiving_node(new_node, store.endpoint, {**QUICK, "limits.archive.object-bytes-max": "100"})
+    values = [b"%08d" % number for number in range(100)]
+    archive_only(node, "slow", values)
+    assert read_all(reader(node, "slow"), len(values)) == {0: values}
+    assert len(list((node.directory / "data/cold").iterdir())) == len(values)
+
+    def open_copies() -> int:
+        return sum("/data/cold/" in os.path.realpath(link) for link in pathlib.Path(f"/proc/{node.pid}/fd").iterdir())
+
+    until("the copies are closed", lambda: open_copies() == 0)
+
+
+def test_a_slow_consumer_of_many_partitions_downloads_each_byte_about_once(store: FaultyStore, new_node: NewNode) -> None:
+    partitions, values = 100, [os.urandom(4000) for _ in range(48)]
+    limits = {"object-bytes-max": "200000", "delay-max-ms": "3000", "copies-bytes-max": "12MiB"}
+    node = archiving_node(new_node, store.endpoint, QUICK | {"cores": "1"} | {f"limits.archive.{key}": value for key, value in limits.items()})
+    archive_only(node, "wide", values, partitions)
+    before = store.downloaded
+    read = read_all(reader(node, "wide", partitions, fetch_bytes=16384), partitions * len(values), pause=0.02)
+    assert read == {partition: values for partition in range(partitions)}
+    assert 1 <= (store.downloaded - before) / (partitions * sum(map(len, values))) <= 1.3
+
+
+def test_a_consumer_gets_an_error_for_a_missing_object(store: FaultyStore, new_node: NewNode) -> None:
+    node = archiving_node(new_node, store.endpoint, QUICK)
+    archive_only(node, "t", [b"x"])
+    bucket = s3.client(store.endpoint)
+    (key,) = [entry["Key"] for entry in bucket.list_objects_v2(Bucket="records", Prefix="test/topics/")["Contents"] if entry["Key"].endswith(".log")]
+    content = bucket.get_object(Bucket="records", Key=key)["Body"].read()
+    bucket.delete_object(Bucket="records", Key=key)
+    consumer = reader(node, "t")
+    assert consumer.poll(DEADLINE).error().code() == KafkaError.INVALID_MSG
+    bucket.put_object(Bucket="records", Key=key, Body=content)
+    until("the object is read once it is back", lambda: (message := consumer.poll(1)) is not None and not message.error())
+    consumer.close()
+
+
+def test_credentials_are_renewed_from_each_source() -> None:
+    """Without a network, not even a bug can reach a real metadata address."""
+    run_isolated(__file__, "isolated_*")
+
+
+@pytest.mark.parametrize("source", ["keys", "web-identity", "container", "instance"])
+def isolated_credentials(source: str, store: FaultyStore, new_node: NewNode, serve: Callable[[Handle], str], tmp_path: pathlib.Path) -> None:
+    token_file, keys_file = tmp_path / "token", tmp_path / "credentials"
+    paths: list[str] = []
+    current = ""
+
+    def rotate(key: str) -> None:
+        nonlocal current
+        current = key
+        token_file.write_text(f"token+{key}\n")
+        keys_file.write_text(f"[default]\naws_access_key_id={key}\naws_secret_access_key=secret\n")
+
+    def issue(request: http.server.BaseHTTPRequestHandler) -> None:
+        paths.append(request.path)
+        form = dict(urllib.parse.parse_qsl(request.rfile.read(int(request.headers.get("Content-Length", 0))).decode()))
+        expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
+        document = json.dumps({"AccessKeyId": current, "SecretAccessKey": "secret", "Token": "session", "Expiration": expires})
+        fields = {"AccessKeyId": current, "SecretAccessKey": "secret", "SessionToken": "session", "Expiration": expires}
+        xml = "<R><Credentials>" + "".join(f"<{name}>{value}</{name}>" for name, value in fields.items()) + "</Credentials></R>"
+        assumes = {"Action": "AssumeRoleWithWebIdentity", "RoleArn": "arn:aws:iam::1:role/r", "WebIdentityToken": f"token+{current}"}
+        has_session = request.headers["X-aws-ec2-metadata-token"] == "imds"
+        is_allowed, text = {
+            ("POST", "/"): (assumes.items() <= form.items(), xml),
+            ("GET", "/container"): (request.headers["Authorization"] == f"token+{current}", document),
+            ("PUT", "/latest/api/token"): ("X-aws-ec2-metadata-token-ttl-seconds" in request.headers, "imds"),
+            ("GET", "/latest/meta-data/iam/security-credentials/"): (has_session, "role"),
+            ("GET", "/latest/meta-data/iam/security-credentials/role"): (has_session, document),
+        }[request.command, request.path]
+        request.send_response(200 if is_allowed else 401)
+        request.send_header("Content-Length", str(len(text) * is_allowed))
+        request.end_headers()
+        request.wfile.write(text.encode() * is_allowed)
+
+    rotate("first")
+    url = serve(issue)
+    node = new_node({**QUICK, "archive.endpoint": store.endpoint} | ({} if source == "keys" else {"archive.credentials": source}), start=False)
+    node.environment = {name: "" for name in os.environ if name.startswith("AWS_")} | {
+        "AWS_SHARED_CREDENTIALS_FILE": str(keys_file),
+        "AWS_ENDPOINT_URL_STS": url,
+        "AWS_ROLE_ARN": "arn:aws:iam::1:role/r",
+        "AWS_WEB_IDENTITY_TOKEN_FILE": str(token_file),
+        "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{url}/container",
+        "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": str(token_file),
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT": url,
+    }
+    store.key = "first"
+    node.start()
+    archive_only(node, "before", [b"1"])
+    rotate("second")
+    store.key = "second"
+    archive_only(node, "after", [b"2"])
+    assert read_all(reader(node, "before"), 1) == {0: [b"1"]}
+    contacted = {"keys": set(), "web-identity": {""}, "container": {"container"}, "instance": {"latest"}}[source]
+    assert {path.split("/")[1] for path in paths} == contacted, "only the chosen source is contacted"
