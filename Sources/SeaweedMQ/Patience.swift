@@ -23,6 +23,8 @@ struct Patience: Sendable {
     var callsPerConnection = 500
     /// Concurrent requests to the filer, each on a connection of its own. Further requests wait.
     var filerRequestsMax = 32
+    /// Streams that are being opened. Further ones wait, because a broker that gets hundreds at once opens none in time.
+    var openingsMax = 4
 }
 
 extension TimeAmount {

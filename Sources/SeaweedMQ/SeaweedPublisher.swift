@@ -69,6 +69,7 @@ final class PublisherHub {
     /// The running lookups and checks of topics, by directory.
     let lookups = SharedRequests<String, MQAssignments>()
     let topicChecks = SharedRequests<String, Bool>()
+    let openings: ConcurrencyLimit
     private var connections: [ServerAddress: [BrokerConnection]] = [:]
     /// Brokers that were lost or unreachable, until a new connection has settled. On reconnecting, such a broker has probably just started.
     private var lost: Set<ServerAddress> = []
@@ -77,6 +78,7 @@ final class PublisherHub {
 
     init(broker: ServerAddress, filer: FilerClient, clock: any Environment.Clock, loop: any EventLoop, _ patience: Patience) {
         (self.broker, self.filer, self.clock, self.loop, self.patience) = (broker, filer, clock, loop, patience)
+        openings = ConcurrencyLimit(patience.openingsMax, on: loop)
     }
 
     /// A connection that has room for another call.

@@ -8,9 +8,7 @@ final class FilerClient {
     let address: ServerAddress
     private let loop: any EventLoop
     private let patience: Patience
-    private var runningCount = 0
-    /// The requests that wait for ``Patience/filerRequestsMax``, at most a few for each stream.
-    private var waiting = CircularBuffer<EventLoopPromise<Void>>()
+    private let requests: ConcurrencyLimit
 
     private static let answerMax = 16 << 20
     /// Bytes of a buffer to read per request.
@@ -20,6 +18,7 @@ final class FilerClient {
 
     init(_ address: ServerAddress, on loop: any EventLoop, _ patience: Patience) {
         (self.address, self.loop, self.patience) = (address, loop, patience)
+        requests = ConcurrencyLimit(patience.filerRequestsMax, on: loop)
     }
 
     /// The files of a directory whose names sort after `name`, in order. Empty if the directory does not exist.
@@ -83,7 +82,7 @@ final class FilerClient {
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
         var request = HTTPGet(target, host: address.host, port: address.port, timeout: .nanoseconds(patience.answer.nanoseconds))
         (request.headers, request.connectTimeout, request.bytesMax) = (headers, patience.connecting, Self.answerMax)
-        return sendInTurn(request).flatMapThrowing { [address, patience] result -> ByteBuffer? in
+        return requests.run { [request, loop] in request.send(on: loop) }.flatMapThrowing { [address, patience] result -> ByteBuffer? in
             let problem: String
             switch result {
             case .success(let response):
@@ -101,21 +100,6 @@ final class FilerClient {
             }
             throw CallFailure("the filer at \(address): \(problem)")
         }
-    }
-
-    private func sendInTurn(_ request: HTTPGet) -> EventLoopFuture<Result<HTTPGet.Response, HTTPGet.Failure>> {
-        let turn = loop.makePromise(of: Void.self)
-        if runningCount < patience.filerRequestsMax {
-            runningCount += 1
-            turn.succeed()
-        } else {
-            waiting.append(turn)
-        }
-        let response = turn.futureResult.flatMap { [loop] in request.send(on: loop) }
-        response.assumeIsolated().whenComplete { _ in
-            if let next = self.waiting.popFirst() { next.succeed() } else { self.runningCount -= 1 }
-        }
-        return response
     }
 
     private static func escaped(_ path: String) -> String {

@@ -46,7 +46,7 @@ final class PartitionStream {
             let stream = own.value
             return TopicSearch(partition: stream.partition, hub: stream.hub, isWanted: { stream.isOpening }).run()
         }.flatMap { place in
-            own.value.greet(place).flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
+            own.value.hub.openings.run { own.value.greet(place) }.flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
                 let hub = own.value.hub
                 // Existing files are not from this stream, whatever their record numbers.
                 return hub.filer.list(place.directory, after: StoredMark.oldest(hub.clock.wallTime.milliseconds * 1_000_000))
