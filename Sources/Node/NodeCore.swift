@@ -15,6 +15,7 @@ package final class NodeCore: CoreBody {
     let coordinators: CoordinatorHost
     let publisher: TopicPublisher
     let selfRepair: SelfRepair
+    let recoverySteps: RecoverySteps
     /// Nil except on the home core.
     let diskWatch: DiskWatch?
     private let steering: ReplicaSteering
@@ -35,12 +36,14 @@ package final class NodeCore: CoreBody {
         let features = PartitionFeatures()
         let leftovers = LeftoverCleaner(context, at: now)
         let archive = ArchiveUploader(context, features: features)
+        let store = node.gateway.archive.store
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(node) : nil
         let heartbeats = isHome ? PeerHeartbeats(context) : nil
         diskWatch = isHome ? DiskWatch(context) : nil
         selfRepair = SelfRepair(context, at: now)
         publisher = TopicPublisher(context, features: features)
+        recoverySteps = RecoverySteps(context)
         coordinators = CoordinatorHost(context, opener: opener)
         partitions = PartitionHost(
             context, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers, archive: archive)
@@ -77,9 +80,14 @@ package final class NodeCore: CoreBody {
             LogRetention(context, features: features, at: now),
             LogCompactor(context, at: now),
             selfRepair,
+            isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
+            isHome ? store.map { ClusterArchiver(context, store: $0) } : nil,
             archive,
-            OffsetExporter(context),
+            store.map { OffsetExporter(context, store: $0) },
             publisher,
+            recoverySteps,
+            isHome ? RecoveryPointTaker(context) : nil,
+            ArchiveAuditor(context, features: features),
             MemoryReporter(context),
             isHome ? FirstUserLog(node) : nil,
             HealthWatch(context),

@@ -160,9 +160,10 @@ extension SimulatedWorld {
         try verifyGroups()
         for client in clients { try client.verify(self) }
         try verifyLeftovers()
+        try ManifestCheck.run(in: self)
         try verifyOffsetFiles()
         try verifyPublished()
-        try verifyRestore()
+        try restoreCheck.run(in: self)
         try HealthCheck(self).run()
     }
 

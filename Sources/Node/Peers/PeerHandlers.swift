@@ -35,9 +35,14 @@ struct PeerHandlers: Sendable {
         table.add(LaggingReplicasReport.self, "the replica status report") { noteLaggingReplicas($0, from: $1) }
         table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
+        table.add(ArchiveFlushCall.self) { flushArchive($0, respond: $2) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
+        table.add(RecoveryStepCall.self) { runRecoveryStep($0, respond: $2) }
+        table.add(RecoveryOffsetsCall.self) { call, _, respond in
+            cores[owner(of: call.shard)].post { $0.recoverySteps.sendOffsets(call, respond: respond) }
+        }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
@@ -104,10 +109,25 @@ struct PeerHandlers: Sendable {
         home.post { $0.diskWatch?.receive(report, from: peer) }
     }
 
+    private func flushArchive(_ call: ArchiveFlushCall, respond: @escaping Respond<ArchiveFlushCall>) {
+        home.post { respond(Int32(clamping: $0.context.node.gateway.archive.flushes.request(call.id).waiting)) }
+    }
+
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {
         cores[owner(of: call.group)].post { core in
             guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
             RepairSource(partition).respond(to: call.request, of: peer, done: respond)
+        }
+    }
+
+    private func runRecoveryStep(_ call: RecoveryStepCall, respond: @escaping Respond<RecoveryStepCall>) {
+        let results = Answers<[RecoveryMark]>(count: cores.count)
+        for (index, inbox) in cores.enumerated() {
+            inbox.post { core in
+                core.recoverySteps.run(call) { marks in
+                    if let all = results.add(marks, at: index) { respond(all.flatMap { $0 }) }
+                }
+            }
         }
     }
 

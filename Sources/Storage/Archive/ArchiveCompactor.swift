@@ -23,7 +23,7 @@ package final class ArchiveCompactor {
     /// How urgent it is to compact the archive; nil if that is not due.
     package func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
-            partition.isLeading, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
+            partition.isLeading, partition.mayChangeArchive, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
             partition.environment.clock.now >= backoff.pausedUntil
         else { return nil }
         if partition.archiveEnd >= pending.end {
@@ -44,9 +44,10 @@ package final class ArchiveCompactor {
 
     private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
         let (youngest, archive, arrivals) = (compaction.youngest(at: now), partition.image.archive, partition.image.arrivals)
+        let limit = min(stableOffset, PartitionRecovery(partition: partition).compactionLimit)
         return archive.segments.prefix { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrivals.time(below: segment.endOffset) ?? -1
-            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= stableOffset
+            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= limit
         }
     }
 
