@@ -81,6 +81,8 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         link.ask(request, versions, world) { [weak self] (response, world) throws(SimulationFailure) in
             guard let self, process.member === self else { return }
             isAsking = false
+            let result = response.map { "\(code($0))" } ?? "no response"
+            world.trace.note("\(world.queue.now) client \(view.client): \(Message.apiKey) in generation \(view.epoch): \(result)")
             if let response, !code(response).isOfCoordinator { return try done(self, response, world) }
             process.backOff(world)
             process.links.forgetCoordinator()

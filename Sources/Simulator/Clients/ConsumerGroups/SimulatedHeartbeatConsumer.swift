@@ -83,6 +83,7 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         nextBeat = now + (interval ?? Self.retryPause)
         link.ask(request, 1...1, world) { [weak self] (response, world) throws(SimulationFailure) in
             guard let self, process.member === self, let open else { return }
+            note(response, to: open, world)
             if let response, isLost(response) { return abandon(world) }
             self.open = nil
             guard let response else { return failed(open, world) }
@@ -131,6 +132,15 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         return request
     }
 
+    private func note(_ response: ConsumerGroupHeartbeatResponse?, to open: OpenRequest, _ world: SimulatedWorld) {
+        let owned = open.request.topicPartitions.map { "\($0.map(\.partitions))" } ?? "null"
+        let assigned = response?.assignment.map { "\($0.topicPartitions.map(\.partitions))" } ?? "null"
+        let result = response.map { "\($0.errorCode), epoch \($0.memberEpoch), assigned \(assigned)" } ?? "no response"
+        world.trace.note(
+            "\(world.queue.now) client \(view.client) (\(isJava ? "Java" : "librdkafka")): heartbeat of \(open.sentAt) to node "
+                + "\(open.node ?? -1), epoch \(open.request.memberEpoch), owned \(owned): \(result)")
+    }
+
     /// Decides whether the network loses a response.
     private func isLost(_ response: ConsumerGroupHeartbeatResponse) -> Bool {
         let hasNews = response.assignment.map { $0.partitions != view.assigned } ?? false
@@ -144,6 +154,7 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         guard var request = open else { return }
         open = nil
         request.isAbandoned = true
+        world.trace.note("\(world.queue.now) client \(view.client): abandons its heartbeat")
         process.heartbeatTimeouts += 1
         request.link.hangUp(world)
         failed(request, world)
