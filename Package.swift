@@ -272,7 +272,7 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
-                "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", argumentParser, bytes, logging,
+                "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",

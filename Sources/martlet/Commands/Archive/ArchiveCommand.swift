@@ -12,7 +12,7 @@ struct ArchiveCommand: ParsableCommand {
         commandName: "archive", abstract: "Inspect and verify tiered storage (the archive), and restore topics from it.",
         discussion: """
             Credentials are read as S3 tools read them: from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from \
-            ~/.aws/credentials.
+            ~/.aws/credentials. To use a role, set archive.credentials as on the nodes.
 
             EXAMPLES
               martlet archive status
