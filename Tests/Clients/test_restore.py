@@ -135,7 +135,9 @@ def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Call
 
     process(node, 200)
     assert values(cluster, "out") == [value.strip() for value in values(cluster, "audit")] == inputs
-    assert [record.value.strip() for record in Java(cluster.address).replay("audit", 0)] == inputs
+    java = Java(cluster.address)
+    java.settings = {"isolation.level": "read_committed"}
+    assert [record.value.strip() for record in java.replay("audit", 0)] == inputs
     # The new owner's archive is complete in its turn.
     flush(node)
     inspect(node, "verify")

@@ -36,7 +36,7 @@ import Testing
 
     /// Gives the store an owner, and the partition a manifest.
     private func list(_ segments: [ArchivedSegment], from start: Int64, in store: MemoryStore) throws {
-        let now = WallTime(milliseconds: 0)
+        let now = WallTime(milliseconds: 9000)
         try ArchiveOwner.take(from: nil, for: "cluster", newArchiveID: "archive", at: now, in: store)
         let manifest = PartitionManifest(startOffset: start, segments: segments, leaderEpoch: 1, writtenAt: now)
         _ = try PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 100).write(manifest, sequence: 1, to: store)
@@ -132,6 +132,7 @@ import Testing
         try list(Array(segments[..<3]), from: 1, in: store)
         let snapshot = try restore(from: store).snapshot
         #expect(snapshot.image.logStart(onNodes: 6) == 1 && snapshot.endOffset == 6)
+        #expect(try ArchivedPartition(place, ownerEpoch: 1, in: store).millisecondsAfter(2) == 9000 - 1003)
         try store.remove(place.name(of: segments[1]))
         #expect(throws: StorageError.corrupt("\(place.name(of: segments[1])) is missing from the archive")) { try restore(from: store) }
         #expect(try restore(from: store, RestoreScan.Rules(skipsGaps: true)).snapshot.image.archive.segments == [segments[2]])

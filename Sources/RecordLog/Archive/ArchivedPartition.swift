@@ -9,6 +9,8 @@ package struct ArchivedPartition: Sendable {
         package var name: ArchivedName
         /// The bytes of its batches; nil without a manifest.
         package var size: Int64?
+        /// nil without a manifest.
+        var maxTimestamp: Int64?
     }
 
     package let place: ArchivePlace
@@ -22,6 +24,8 @@ package struct ArchivedPartition: Sendable {
     package let hasManifest: Bool
     /// Without a manifest: offsets that no object has, although earlier ones exist. The history begins after them.
     package private(set) var gap: Range<Int64>?
+    /// When the manifest was written.
+    private var writtenAt: WallTime?
 
     /// Reads the partition's manifest. Blocks.
     /// - Parameters:
@@ -34,7 +38,8 @@ package struct ArchivedPartition: Sendable {
         self.place = place
         if mutant != .leftoversRestored, let manifest = try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: store) {
             (startOffset, hasManifest) = (manifest.startOffset, true)
-            objects = manifest.segments.map { Object(name: $0.name, size: $0.size) }
+            objects = manifest.segments.map { Object(name: $0.name, size: $0.size, maxTimestamp: $0.maxTimestamp) }
+            writtenAt = manifest.writtenAt
             leaderEpoch = manifest.segments.reduce(manifest.leaderEpoch) { max($0, $1.epoch) }
             return
         }
@@ -61,6 +66,12 @@ package struct ArchivedPartition: Sendable {
             guard let last = joined.last, last.upperBound == next.lowerBound else { return joined.append(next) }
             joined[joined.count - 1] = last.lowerBound..<next.upperBound
         }
+    }
+
+    /// For about how many milliseconds the partition went on after the object with this offset; 0 if that is unknown.
+    package func millisecondsAfter(_ offset: Int64) -> Int64 {
+        guard let writtenAt, let time = objects.first(where: { $0.name.endOffset > offset })?.maxTimestamp, time >= 0 else { return 0 }
+        return max(time, writtenAt.milliseconds) - time
     }
 
     /// Shortens the history to the last run of objects that exist.

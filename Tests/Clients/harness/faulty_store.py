@@ -100,8 +100,6 @@ class FaultyStore:
     def _answer(self, request: http.server.BaseHTTPRequestHandler, sent: bytes, fault: str | None) -> tuple[int, bytes]:
         if fault in ERRORS or fault == "hangs up":
             return ERRORS.get(fault, 500), f"<Error><Code>{fault}</Code></Error>".encode()
-        if fault == "was deleted":
-            self.moto.delete(request.path, self.endpoint, headers=request.headers.items())
         if self.conditions == "refused" and "If-None-Match" in request.headers:
             return 501, b"<Error><Code>NotImplemented</Code></Error>"
         if self.conditions == "ignored":

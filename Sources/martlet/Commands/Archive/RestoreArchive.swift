@@ -39,6 +39,10 @@ struct RestoreArchive: AsyncParsableCommand {
     var latest = false
     @Flag(help: "If objects are missing, discard a partition's records before the last gap. The nodes then delete them.")
     var skipGaps = false
+    @Flag(help: "Go back to the recovery point even if that drops more than a day of a partition's archived records.")
+    var allowOldPoint = false
+
+    private static let droppedMillisecondsMax: Int64 = 86_400_000
 
     func validate() throws {
         if newName != nil, topics.count != 1 { throw ValidationError("--as needs exactly one topic") }
@@ -132,6 +136,16 @@ struct RestoreArchive: AsyncParsableCommand {
         if !skipGaps, !gaps.isEmpty {
             for gap in gaps { Console.line(gap) }
             throw ArchiveProblem("no topic was restored: put the missing objects back, or give up the offsets before them with --skip-gaps")
+        }
+        // The old cluster could take no point for long, or its point is lost and an earlier owner's is left.
+        for topic in plan where topic.state == .new && !allowOldPoint && !readOnly {
+            for part in topic.restore.parts {
+                guard let cut = part.cut, part.history.millisecondsAfter(cut) > Self.droppedMillisecondsMax else { continue }
+                throw ArchiveProblem(
+                    "no topic was restored: the recovery point would drop more than a day of \(topic.restore.entry.topic.name.plain()), "
+                        + "from offset \(cut) of partition \(part.history.place.partition) on. "
+                        + "Keep those records with --latest, or drop them with --allow-old-point")
+            }
         }
         return plan
     }
