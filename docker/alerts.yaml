@@ -98,6 +98,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} rejects clients' work because it has reached a limit."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletArchiveNotOwned
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} writes nothing to tiered storage ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletBackgroundWorkFailing
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted"}) > 0
         for: 15m
@@ -137,6 +145,7 @@ groups:
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends",
+            kind!~"archive_not_owned|archive_misplaced",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|security_differs|anonymous_super_user"
           }) > 0
         for: 5m

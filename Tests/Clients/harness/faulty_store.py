@@ -4,6 +4,7 @@ import hashlib
 import http.server
 import threading
 from collections import deque
+from collections.abc import Callable
 
 from moto.server import DomainDispatcherApplication, create_backend_app
 from werkzeug.test import Client
@@ -56,6 +57,8 @@ class FaultyStore:
         self.awake = threading.Event()
         """While it is not set, requests hang."""
         self.awake.set()
+        self.observer: Callable[[str, str], object] = lambda method, path: None
+        """Gets the method and the path of each request before it is served, and may hold it up."""
         self.lock = threading.Lock()
         store = self
 
@@ -77,6 +80,7 @@ class FaultyStore:
     def _serve(self, request: http.server.BaseHTTPRequestHandler) -> None:
         sent = request.rfile.read(int(request.headers.get("Content-Length", 0)))
         self.awake.wait()
+        self.observer(request.command, request.path)
         with self.lock:
             planned = self.faults[request.command]
             fault = planned.popleft() if planned and "?" not in request.path and request.path.endswith(".log") else self.refusal

@@ -18,8 +18,8 @@ final class ScriptedCluster {
     let partition = RaftGroupID.firstPartition
 
     /// Returns when all nodes that are not `down` accept clients.
-    init(nodes: Int, down: Set<Int> = [], mutant: Mutant?, adjust: (inout Profile) -> Void = { _ in }) throws {
-        world = SimulatedWorld(seed: 1, mutant: mutant) { profile in
+    init(nodes: Int, down: Set<Int> = [], seed: UInt64 = 1, mutant: Mutant?, adjust: (inout Profile) -> Void = { _ in }) throws {
+        world = SimulatedWorld(seed: seed, mutant: mutant) { profile in
             profile = Profile()
             profile.nodes = nodes
             profile.limits.groups.shards = 1
@@ -112,10 +112,11 @@ final class ScriptedCluster {
     }
 
     /// Creates a topic of one partition, and waits until its first replica leads.
-    func createPartition(on replicas: [Int]) throws {
+    func createPartition(on replicas: [Int], configs: [String: String] = [:]) throws {
         var topic = world.topics[0]
         topic.partitions = [PartitionRecord(group: partition, replicas: replicas.map { NodeID(Int32($0)) })]
         topic.configs["seaweedmq.topic"] = nil
+        topic.configs.merge(configs) { _, given in given }
         try commit(.createTopic(topic))
         try run(until: "the partition has its replicas and its preferred leader") {
             leader(among: replicas) == replicas.first && replicas.allSatisfy { replica(on: $0) != nil }

@@ -1,0 +1,156 @@
+"""Only the cluster that owns an archive changes it, and nothing waits longer for it than it must."""
+
+import json
+import threading
+import time
+from collections.abc import Callable
+
+import pytest
+
+from adapters import Confluent
+from harness import store as s3
+from harness.cluster import Cluster
+from harness.faulty_store import FaultyStore
+from harness.node import Node
+from harness.records import Record
+from test_archive import QUICK, archiving_cluster, archiving_node, figure, until
+
+pytestmark = pytest.mark.sleeps(seconds=60)
+
+SLOW = {"archive": QUICK["archive"]}
+"""Records wait ten minutes, as by default."""
+TIERED = {"remote.storage.enable": "true"}
+
+
+def objects(endpoint: str, prefix: str = "test/") -> dict[str, str]:
+    """The ETag of each object, except the one with which a node probes the store."""
+    pages = s3.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket="records", Prefix=prefix)
+    return {o["Key"]: o["ETag"] for page in pages for o in page.get("Contents", []) if not o["Key"].endswith("README.txt")}
+
+
+def archived_end(endpoint: str, topic: str, partition: int = 0) -> int:
+    names = [name.split("/") for name in objects(endpoint, f"test/topics/{topic}/")]
+    return max((int(parts[-1].split("-")[1]) for parts in names if parts[-2] == str(partition)), default=0)
+
+
+def produce(node: Node, topic: str, count: int, partition: int = 0, size: int = 1) -> None:
+    Confluent(node.address).produce(topic, partition, [Record(b"x" * size)] * count)
+
+
+def problems(node: Node) -> set[tuple[str, int | None]]:
+    verdict = json.loads(node.martlet("cluster", "status", "--output", "json", status=None))
+    return {(problem["kind"], problem.get("node")) for problem in verdict["problems"]}
+
+
+def restore(node: Node, endpoint: str) -> str:
+    return node.martlet("archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", endpoint, **s3.VARIABLES)
+
+
+def test_an_old_cluster_that_comes_back_leaves_the_archive_to_the_new_one(real_store: s3.RealStore, new_node: Callable[..., Node]) -> None:
+    endpoint = real_store.endpoint
+    old = archiving_node(new_node, endpoint, QUICK)
+    Confluent(old.address).create_topic("orders", 1, TIERED)
+    produce(old, "orders", 100)
+    assert "up to date with 1 topic" in old.martlet("archive", "flush")
+    old.kill()
+    new = archiving_node(new_node, endpoint, QUICK)
+    restore(new, endpoint)
+    produce(new, "orders", 60)
+    new.stop()
+    before = objects(endpoint)
+    assert archived_end(endpoint, "orders") == 160
+
+    old.start()
+    produce(old, "orders", 50)
+    until(lambda: ("archive_not_owned", 1) in problems(old), "the old cluster does not report that it has lost the archive")
+    assert old.says("the archive belongs to cluster")
+    assert "belongs to cluster" in old.martlet("archive", "flush", "--wait", "1", status=1)
+    Confluent(old.address).delete_topic("orders")
+    time.sleep(2)  # for deletions that must not happen
+    old.stop()
+    assert objects(endpoint) == before
+
+    new.start()
+    Confluent(new.address).delete_topic("orders")
+    until(lambda: not objects(endpoint, "test/topics/") and not objects(endpoint, "test/manifest/topics/"), "the owner's objects are left")
+
+
+def test_a_node_with_another_prefix_is_reported(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = archiving_cluster(new_cluster, store.endpoint, QUICK)
+    first, _, stray = cluster.nodes
+    Confluent(cluster.address).create_topic("t", 3, TIERED)
+    first.martlet("archive", "flush")
+    stray.stop()
+    stray.arguments += ["--set", f"archive={QUICK['archive']}-typo"]
+    stray.start()
+    until(lambda: ("archive_misplaced", 3) in problems(first), "the node with the other prefix is not reported")
+    assert not objects(store.endpoint, "test-typo/")
+
+
+def test_stopping_the_nodes_one_by_one_archives_every_record(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = archiving_cluster(new_cluster, store.endpoint, SLOW)
+    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "4", "--config", "remote.storage.enable=true")
+    cluster.wait_whole()
+    cluster.nodes[0].stop()
+    for partition in range(4):
+        produce(cluster.nodes[2], "t", 5, partition)
+    # The last node has no majority, and could log no upload.
+    cluster.nodes[1].stop()
+    assert [archived_end(store.endpoint, "t", partition) for partition in range(4)] == [5] * 4
+
+
+def test_a_flush_and_a_stop_upload_what_waits(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    node = archiving_node(new_node, store.endpoint, SLOW)
+    assert "no topic is archived" in node.martlet("archive", "flush")
+    Confluent(node.address).create_topic("t", 1, TIERED)
+    produce(node, "t", 3)
+    until(lambda: figure(node, "martlet_archive_oldest_waiting_seconds", "t") >= 2, "the age of the waiting records is not reported")
+    assert archived_end(store.endpoint, "t") == 0
+    node.martlet("archive", "flush")
+    assert archived_end(store.endpoint, "t") == 3 and figure(node, "martlet_archive_oldest_waiting_seconds", "t") == 0
+    produce(node, "t", 2)
+    node.stop()
+    assert archived_end(store.endpoint, "t") == 5
+
+
+def test_only_changed_offsets_of_archived_topics_are_written(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    node = archiving_node(new_node, store.endpoint, SLOW)
+    client = Confluent(node.address)
+    client.create_topic("tiered", 1, TIERED)
+    client.create_topic("plain", 1)
+    written: list[str] = []
+    store.observer = lambda method, path: written.append(path) if method != "GET" and "/groups/" in path else None
+
+    def commit(offset: int) -> None:
+        lines = "".join(f'{{"group":"{name}","topic":"{name}","partition":0,"offset":{offset}}}\n' for name in ("tiered", "plain"))
+        node.martlet("groups", "import", "-", "--execute", password=lines)
+        node.martlet("archive", "flush")
+
+    for topic in ("tiered", "plain"):
+        produce(node, topic, 3)
+    for offset in (1, 1, 1, 2):
+        commit(offset)
+    assert written == ["/records/test/groups/tiered.json"] * 2
+
+
+def test_one_partition_uploads_as_many_objects_at_a_time_as_allowed(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    node = archiving_node(new_node, store.endpoint, {**QUICK, "limits.archive.uploads-max": "8"})
+    Confluent(node.address).create_topic("t", 1, TIERED)
+    node.martlet("archive", "flush")
+    held: list[str] = []
+    released = threading.Event()
+
+    def hold(method: str, path: str) -> None:
+        if method == "PUT" and path.endswith(".log"):
+            held.append(path)
+            released.wait()
+
+    store.observer = hold
+    try:
+        produce(node, "t", 12, size=600_000)
+        until(lambda: len(set(held)) >= 8, "fewer than eight uploads run at a time")
+        assert len(set(held)) == 8
+    finally:
+        released.set()
+    node.martlet("archive", "flush")
+    assert archived_end(store.endpoint, "t") == 12

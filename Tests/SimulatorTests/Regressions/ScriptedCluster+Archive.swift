@@ -1,0 +1,71 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import Node
+import RecordLog
+import Storage
+import Synchronization
+import Testing
+
+@testable import Simulator
+
+/// Collects values from a store's interceptor.
+final class Recorded<Value: Sendable>: Sendable {
+    private let values = Mutex<[Value]>([])
+
+    var all: [Value] { values.withLock { $0 } }
+
+    func add(_ value: Value) { values.withLock { $0.append(value) } }
+}
+
+extension SimulatedBucket {
+    func handOver(to cluster: String) throws {
+        let now = WallTime(milliseconds: 0)
+        try ArchiveOwner.take(from: ArchiveOwner.read(in: self), for: cluster, newArchiveID: "new", at: now, in: self)
+    }
+
+    /// What a restore would read.
+    func manifest(of place: ArchivePlace) throws -> PartitionManifest? {
+        try PartitionManifest.read(place, ownerEpoch: ArchiveOwner.read(in: self)?.epoch ?? 0, in: self)
+    }
+}
+
+extension ScriptedCluster {
+    var store: SimulatedStore { world.archive! }
+    var bucket: SimulatedBucket { store.bucket }
+    var recordObjects: [String] { bucket.list("topics/", after: nil) }
+
+    var place: ArchivePlace {
+        replica(on: 1)?.settings.place ?? ArchivePlace(topic: world.topics[0].name, topicID: "\(world.topics[0].id)", partition: 0)
+    }
+
+    func appendRecords(_ count: Int) throws {
+        for _ in 0..<count { _ = try append(.record(), on: 1).get() }
+    }
+
+    func deleteRecords(before offset: Int64) throws {
+        _ = try perform(on: 1) { $0.engine.deleteRecords(before: offset, in: partition, done: $1) }.get()
+    }
+
+    func awaitManifest(end: Int64) throws {
+        try run(until: "the leader has written the manifest") { replica(on: 1)?.archiver?.manifestEnd == end }
+        try #require(try bucket.manifest(of: place)?.endOffset == end)
+    }
+
+    /// Leaves the archive as Martlet 0.2.0 would have written it.
+    func loseManifest() {
+        for name in bucket.objects.keys where !name.hasPrefix("topics/") { bucket.lose(name) }
+    }
+
+    /// - Parameter decide: gets each request with its number, from 0, and may reject it.
+    func recordRequests(
+        _ decide: @escaping @Sendable (Int, SimulatedStore.Request) -> ObjectStoreError?
+    ) -> Recorded<SimulatedStore.Request> {
+        let requests = Recorded<SimulatedStore.Request>()
+        store.intercept { request in
+            requests.add(request)
+            return decide(requests.all.count - 1, request)
+        }
+        return requests
+    }
+}
