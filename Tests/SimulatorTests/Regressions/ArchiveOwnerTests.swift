@@ -340,7 +340,7 @@ import Testing
         // The leader's snapshot begins before the follower's log.
         try cluster.run(for: .seconds(1))
         cluster.kill(3)
-        disk.faults.capacity = .max
+        cluster.world.nodes[2].disk.faults.capacity = .max
         try cluster.appendRecords(5)
         for id in [1, 2] { cluster.node(id)?.checkpointAll {} }
         try cluster.run(for: .seconds(3))
