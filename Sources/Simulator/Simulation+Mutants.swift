@@ -8,7 +8,7 @@ extension Simulation {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.
         case .repairRevivesRecords, .compactionPassesRecoveryPoint: false
-        // `ArchiveOwnerTests` catches these.
+        // `ArchiveOwnerTests` and `ArchiveUploadTests` catch these.
         case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
             .archiveDelayRestarted, .lostManifestPageKept:
             false

@@ -55,12 +55,13 @@ struct DescribeClusterHandler: RequestHandler {
         request.respond(response)
     }
 
-    /// Lists every archived topic, so that the client can tell which partitions no node has flushed.
+    /// Lists every topic that uploads records, so that the client can tell which partitions no node has flushed.
     private func flushArchive(_ id: Int64, in response: inout DescribeClusterResponse) {
         let (progress, image) = (shared.archive.flushes.request(id), cluster.metadata)
         let flushed = Set(progress.flushed)
         response.archiveFlushWaiting = Int32(clamping: progress.waiting + progress.failing)
         for topic in image.topics.values.filter(\.writesToArchive).sorted(by: { $0.name < $1.name }) {
+            guard image.settings(of: topic, node: shared.node, staticConfigs: shared.staticConfigs).archiveTakesRecords else { continue }
             let partitions = topic.partitions.indices.filter { flushed.contains(topic.partitions[$0].group) }.map { Int32($0) }
             response.archiveFlushed.append(
                 .with { ($0.topic, $0.partitionCount, $0.partitions) = (topic.name, Int32(topic.partitions.count), partitions) })

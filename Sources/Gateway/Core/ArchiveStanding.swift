@@ -11,6 +11,8 @@ package final class ArchiveStanding: Sendable {
     private let cores = Mutex<[Int: Reports]>([:])
 
     private let currentObstacle = Mutex<String?>(nil)
+    private let archiveID = Mutex("")
+    private let mutant: Mutant?
     private let troublesByKey = Mutex<[String: String]>([:])
     /// nil if the node has no archive.
     package let store: OwnedArchive?
@@ -19,6 +21,13 @@ package final class ArchiveStanding: Sendable {
     init(_ environment: any NodeEnvironment, limits: ArchiveLimits, mutant: Mutant?) {
         store = environment.archive.map { OwnedArchive($0, clock: environment.clock, checkAgeMax: limits.ownerCheckAgeMax, mutant: mutant) }
         flushes = ArchiveFlushes(environment)
+        self.mutant = mutant
+    }
+
+    /// Tells which cluster the node belongs to, and which archive that cluster uses.
+    package func expect(clusterID: String, archiveID: String) {
+        self.archiveID.withLock { $0 = archiveID }
+        store?.expect(clusterID: clusterID, archiveID: archiveID)
     }
 
     /// Why the node can write nothing to the archive; nil if it can, or is still finding out.
@@ -27,7 +36,10 @@ package final class ArchiveStanding: Sendable {
     package func note(obstacle: String?) { currentObstacle.withLock { $0 = obstacle } }
 
     /// nil if the node has no archive.
-    package var access: ArchiveAccess? { store.map { ArchiveAccess($0, obstacle: obstacle) } }
+    package var access: ArchiveAccess? {
+        let id = archiveID.withLock { $0 }
+        return store.map { ArchiveAccess($0, archiveID: id, obstacle: obstacle, mutant: mutant) }
+    }
 
     /// Replaces the failure of a job that belongs to no partition. nil clears it.
     package func note(trouble: String?, of key: String) { troublesByKey.withLock { $0[key] = trouble } }

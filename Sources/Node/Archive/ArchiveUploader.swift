@@ -57,7 +57,7 @@ final class ArchiveUploader: CoreService {
         features.usesArchive = !archived.isEmpty
         for partition in archived { partition.noteUnarchived(at: now) }
         if let access {
-            removeNextDeleted(from: access.store.base, at: now)
+            removeNextDeleted(from: access.store, at: now)
             enqueue(archived, at: now, access)
         }
         let reports = archived.filter(\.isLeading).compactMap { partition in
@@ -124,16 +124,14 @@ final class ArchiveUploader: CoreService {
         deleted.append(partition.settings.place)
     }
 
-    private func removeNextDeleted(from store: any ObjectStore, at now: Instant) {
+    private func removeNextDeleted(from store: OwnedArchive, at now: Instant) {
         guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
-        // The cluster may have been upgraded since.
-        let owned = context.replication.featureLevel >= FeatureLevel.archiveManifest ? context.node.gateway.archive.store : nil
         removal = .running
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> ObjectStoreError? in
             do throws(ObjectStoreError) {
                 let names = try store.names(place.prefix).filter { place.parts(of: $0) != nil }
-                try owned?.confirmNow()
-                try store.removeAll(names)
+                try store.confirmNoOtherOwner()
+                try store.base.removeAll(names)
                 return nil
             } catch {
                 return error

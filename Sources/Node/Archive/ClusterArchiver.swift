@@ -15,6 +15,7 @@ final class ClusterArchiver: CoreService {
         let term: Term
         /// The metadata that the manifest is known to match.
         var written: (version: UInt64, ownerEpoch: UInt32, content: ClusterManifest)?
+        var archiveID = ""
         var attempts: Int64 = 0
         var failures = 0
         var pausedUntil = Instant.origin
@@ -76,6 +77,11 @@ final class ClusterArchiver: CoreService {
         if let serial, serial > flushing.serial {
             flushing = (serial, image.version)
             leadership?.pausedUntil = now
+        }
+        let archiveID = context.node.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
+        if !isBusy, leadership?.archiveID != archiveID {
+            leadership?.archiveID = archiveID
+            leadership?.written = nil
         }
         if let leadership {
             leadership.sweeper.turn(at: now)

@@ -7,6 +7,7 @@ import NIOCore
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
 /// its content changes.
@@ -69,7 +70,7 @@ final class OffsetExporter: CoreService {
 
     private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
 
-    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp }
+    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp && !archive.isForeign }
 
     func turn(at now: Instant) -> Instant? {
         let serial = context.node.gateway.archive.flushes.serial(at: now)

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import RecordLog
 import Storage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
@@ -39,12 +40,13 @@ final class LogRetention: CoreService {
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.node.configuration.limits.journal.freeBytesReserve
         let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.diskRoomBytes ?? .max < reserve / 2
+        let trustsArchive = context.node.gateway.archive.store?.isForeign != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         features.usesPublishing = false
         for partition in context.engine.all {
-            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
-            if isNearlyFull { partition.retention.dropArchivedCopies(at: wall) }
+            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed, trustsArchive: trustsArchive) }
+            if isNearlyFull, trustsArchive { partition.retention.dropArchivedCopies(at: wall) }
             if isRound { partition.producers.expire(silentFor: expiration) }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 package import RecordLog
 
 /// A topic's tiered storage settings.
@@ -75,11 +75,31 @@ package struct ArchiveAccess: Sendable {
     package let store: OwnedArchive
     /// nil if the cluster is not known to own the archive.
     package let ownerEpoch: UInt32?
+    /// Whether another cluster is known to own the archive.
+    let isForeign: Bool
     /// Why the node cannot write; nil if it can, or is still finding out.
     package let obstacle: String?
+    /// The archive that the cluster has recorded as its own.
+    let archiveID: String
 
-    package init(_ store: OwnedArchive, obstacle: String?) {
-        (self.store, self.obstacle) = (store, obstacle)
-        ownerEpoch = if case .owned(let epoch) = store.standing { epoch } else { nil }
+    package init(_ store: OwnedArchive, archiveID: String, obstacle: String?, mutant: Mutant?) {
+        (self.store, self.archiveID, self.obstacle) = (store, archiveID, obstacle)
+        switch store.standing {
+        case .owned(let epoch): (ownerEpoch, isForeign) = (epoch, false)
+        case .foreign(let owner) where mutant == .formerOwnerKeepsWriting: (ownerEpoch, isForeign) = (max(1, owner.epoch - 1), false)
+        case .foreign: (ownerEpoch, isForeign) = (nil, true)
+        case .unknown, .misplaced: (ownerEpoch, isForeign) = (nil, false)
+        }
+    }
+}
+
+extension OwnedArchive {
+    /// Whether another cluster is known to own the archive. It makes no request.
+    package var isForeign: Bool { if case .foreign = standing { true } else { false } }
+
+    /// The check before a deletion in a cluster whose feature level has no owners. A restore may have given its archive one. Blocks.
+    package func confirmNoOtherOwner() throws(ObjectStoreError) {
+        let standing = try check()
+        if case .foreign = standing { throw .notOwner(standing.refusal ?? "") }
     }
 }

@@ -1,3 +1,4 @@
+import Algorithms
 import DequeModule
 import Environment
 import Raft
@@ -99,8 +100,8 @@ final class ArchiveTidier {
 
     // MARK: - Jobs
 
-    /// - Parameter owned: the same store, if the cluster has a manifest.
-    func run(in store: any ObjectStore, _ owned: OwnedArchive?, epoch: Int32, done: @escaping () -> Void) {
+    func run(in owned: OwnedArchive, epoch: Int32, done: @escaping () -> Void) {
+        let store = owned.base
         isRunning = true
         let finish = { [self] (failure: ObjectStoreError?) in
             isRunning = false
@@ -112,7 +113,8 @@ final class ArchiveTidier {
             done()
         }
         let names = removable
-        let fence = RemovalFence(owned, ownerEpoch: manifest.written?.ownerEpoch, mutant: partition.mutant)
+        let fence = RemovalFence(
+            owned, ownerEpoch: partition.usesManifest ? manifest.written?.ownerEpoch ?? 0 : nil, mutant: partition.mutant)
         if !names.isEmpty {
             remove(names, from: store, fence, finish)
         } else if hasLeft {
@@ -147,8 +149,7 @@ final class ArchiveTidier {
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
                 let files = usesManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
-                return .success(
-                    Listing(strays: objects.filter { archive.segment(holding: $0.baseOffset)?.name != $0 }, manifestFiles: files))
+                return .success(Listing(strays: Self.strays(among: objects, of: archive), manifestFiles: files))
             } catch {
                 return .failure(error)
             }
@@ -163,6 +164,20 @@ final class ArchiveTidier {
                 leadership.mustTidyArchive = true
                 done(error)
             }
+        }
+    }
+
+    /// The listed objects that are not logged, except those that overlap a logged object which is not listed.
+    ///
+    /// Such an object may be the only copy. A cluster that was recovered from a backup still has the objects in its log that were merged or
+    /// compacted after the backup, and does not know the ones that replaced them.
+    private static func strays(among objects: [ArchivedName], of archive: PartitionArchive) -> [ArchivedName] {
+        let listed = Set(objects)
+        let missing = archive.segments.filter { !listed.contains($0.name) }
+        return objects.filter { object in
+            let next = missing.partitioningIndex { $0.endOffset > object.baseOffset }
+            let overlapsMissing = next < missing.count && missing[next].baseOffset < object.endOffset
+            return !overlapsMissing && archive.segment(holding: object.baseOffset)?.name != object
         }
     }
 
@@ -196,8 +211,8 @@ private struct RemovalFence: Sendable {
     private let owned: OwnedArchive?
     private let ownerEpoch: UInt32?
 
-    /// - Parameter ownerEpoch: the epoch under which the manifest was written.
-    init(_ owned: OwnedArchive?, ownerEpoch: UInt32?, mutant: Mutant?) {
+    /// - Parameter ownerEpoch: the epoch under which the manifest was written; nil if the cluster keeps none.
+    init(_ owned: OwnedArchive, ownerEpoch: UInt32?, mutant: Mutant?) {
         self.owned = mutant == .ownerNotConfirmedBeforeDeleting || mutant == .deletedBeforeManifest ? nil : owned
         self.ownerEpoch = ownerEpoch
     }
@@ -207,8 +222,11 @@ private struct RemovalFence: Sendable {
     func failure() -> ObjectStoreError? {
         guard let owned else { return nil }
         do throws(ObjectStoreError) {
-            return try owned.confirmNow() == ownerEpoch
-                ? nil : .notOwner("the archive has changed its owner since the manifest was written")
+            guard let ownerEpoch else {
+                try owned.confirmNoOtherOwner()
+                return nil
+            }
+            return try owned.confirmNow() == ownerEpoch ? nil : .notOwner("the archive has changed its owner")
         } catch {
             return error
         }

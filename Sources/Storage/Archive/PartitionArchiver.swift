@@ -101,8 +101,10 @@ package final class PartitionArchiver {
         guard partition.isLeading, partition.replica.featureLevel >= FeatureLevel.archive else { return nil }
         if partition.isToBeRestored { return isRewriting || now < backoff.pausedUntil ? nil : Job(kind: .restore, urgency: .max) }
         guard partition.mayChangeArchive else { return nil }
-        obstacle = partition.usesManifest ? access.obstacle : nil
-        guard !partition.usesManifest || access.ownerEpoch != nil, tidier.prepare(isRewriting: isRewriting) else { return nil }
+        obstacle = access.obstacle
+        guard partition.usesManifest ? access.ownerEpoch != nil : !access.isForeign, tidier.prepare(isRewriting: isRewriting) else {
+            return nil
+        }
         if manifest.isDue(at: now, access, isSettled: uploads.isIdle && !compactor.isRunning) {
             return Job(kind: .manifest, urgency: .max - 1)
         }
@@ -120,7 +122,7 @@ package final class PartitionArchiver {
     ///   - done: called on this core when the job has succeeded or failed.
     package func run(_ job: Job, _ access: ArchiveAccess, progress: @escaping () -> Void, done: @escaping () -> Void) {
         guard let epoch = partition.leadership?.epoch else { return done() }
-        // A cluster at an older feature level has no manifest, and so no owner.
+        // A cluster at an older feature level has no manifest, and cannot become the owner.
         let owned = partition.usesManifest ? access.store : nil
         let store: any ObjectStore = owned ?? access.store.base
         func rewriting() -> () -> Void {
@@ -132,9 +134,9 @@ package final class PartitionArchiver {
         }
         switch job.kind {
         case .restore: restore(from: access.store.base, epoch, rewriting())
-        case .manifest: manifest.write(to: access.store, epoch: epoch, done: done)
+        case .manifest: manifest.write(access, epoch: epoch, done: done)
         case .upload: uploads.start(to: store, owned, epoch: epoch, progress: progress, done: done)
-        case .tidy: tidier.run(in: access.store.base, owned, epoch: epoch, done: done)
+        case .tidy: tidier.run(in: access.store, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .merge: merger.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         }

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaProtocol
 import Node
 import RecordLog
@@ -31,6 +32,33 @@ extension SimulatedBucket {
 }
 
 extension ScriptedCluster {
+    /// A cluster whose store does not fail, and whose every record becomes an object of its own within a second.
+    static func archiving(
+        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, adjust: (inout ArchiveLimits) -> Void = { _ in }
+    ) throws -> ScriptedCluster {
+        var limits = ArchiveLimits()
+        (limits.objectBytesMax, limits.manifestPageObjects, limits.secondSweepDelay) = (1, 2, .seconds(3))
+        adjust(&limits)
+        let cluster = try ScriptedCluster(nodes: nodes, seed: seed, mutant: mutant) { profile in
+            (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
+            (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (0, .seconds(1))
+        }
+        cluster.world.queue.isCalm = true
+        try cluster.run(until: "the nodes are ready at the newest feature level") {
+            cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true && cluster.metadata(on: $0)?.featureLevel == .archiveManifest }
+        }
+        return cluster
+    }
+
+    /// A cluster of one node with five archived records.
+    static func withArchivedRecords(mutant: Mutant? = nil) throws -> ScriptedCluster {
+        let cluster = try archiving(mutant: mutant)
+        try cluster.createPartition(on: [1])
+        try cluster.appendRecords(5)
+        try cluster.awaitManifest(end: 5)
+        return cluster
+    }
+
     var store: SimulatedStore { world.archive! }
     var bucket: SimulatedBucket { store.bucket }
     var recordObjects: [String] { bucket.list("topics/", after: nil) }
@@ -50,6 +78,17 @@ extension ScriptedCluster {
     func awaitManifest(end: Int64) throws {
         try run(until: "the leader has written the manifest") { replica(on: 1)?.archiver?.manifestEnd == end }
         try #require(try bucket.manifest(of: place)?.endOffset == end)
+    }
+
+    /// Flushes node 1 until nothing is expected to succeed any more.
+    func flush() throws -> ArchiveFlushes.Progress {
+        let flushes = try #require(node(1)).gateway.archive.flushes
+        var progress = flushes.request(1)
+        for _ in 0..<100 where progress.waiting > 0 {
+            try run(for: .milliseconds(100))
+            progress = flushes.request(1)
+        }
+        return progress
     }
 
     /// Leaves the archive as Martlet 0.2.0 would have written it.

@@ -65,8 +65,10 @@ package struct PartitionRetention {
     }
 
     /// Proposes the deletions that the retention settings require now. The core calls it periodically.
-    /// - Parameter isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    package func enforce(at now: WallTime, isPressed: Bool) {
+    /// - Parameters:
+    ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
+    ///   - trustsArchive: false if the archived objects may be deleted by another cluster, so that the local copies must stay.
+    package func enforce(at now: WallTime, isPressed: Bool, trustsArchive: Bool = true) {
         guard let leadership = partition.leadership, leadership.commands.isEmpty else { return }
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
@@ -76,7 +78,7 @@ package struct PartitionRetention {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {
-            enforceLocalRetention(archive, retention, at: now, isPressed: isPressed)
+            if trustsArchive { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
         } else if !partition.image.archive.segments.isEmpty {
             leaveArchive()
         }

@@ -9,7 +9,8 @@ struct FlushArchive: AsyncParsableCommand {
         commandName: "flush", abstract: "Upload everything that is waiting for the archive, and wait until it is there.",
         discussion: """
             When the command succeeds, the archive has every record that was committed before it began, with the committed offsets \
-            and the settings. It needs Alter on the cluster, and no credentials for the object store. Exits with status 1 if uploads \
+            and the settings. Read-only topics, and those with remote.log.copy.disable=true, upload nothing. \
+            It needs Alter on the cluster, and no credentials for the object store. Exits with status 1 if uploads \
             fail, if a partition has no leader, or if they do not finish in time.
 
             EXAMPLES
@@ -46,7 +47,7 @@ struct FlushArchive: AsyncParsableCommand {
             let more = partitions.count > 10 ? " and \(partitions.count - 10) more" : ""
             let what = partitions.isEmpty ? "offsets or settings" : "records of \(partitions.prefix(10).joined(separator: ", "))\(more)"
             return
-                "\(what) are not archived: \((troubles + silent).first ?? "the uploads did not finish in time, or a partition has no leader")"
+                "\(what) are not archived: \((troubles + silent).first ?? "the uploads did not finish in time, or a Raft group has no leader")"
         }
     }
 
