@@ -44,7 +44,7 @@ struct FinalFlush {
             let isLate = ContinuousClock.now - began >= timeLeft
             if own.waiting == 0 && waiting.isEmpty || isLate {
                 if isLate || own.failing > 0 {
-                    logger.warning("stopping although not all records are archived; they stay on the nodes' disks")
+                    logger.warning("stopping although some records may not be archived; they stay on the nodes' disks")
                 }
                 return
             }
