@@ -87,8 +87,8 @@ def commit(cluster: Cluster, group: str, offsets: dict[int, int], topic: str = "
         consumer.commit(offsets=[TopicPartition(topic, *place) for place in offsets.items()], asynchronous=False)
 
 
-def member(cluster: Cluster, group: str, name: str) -> Consumer:
-    consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "client.id": name, "enable.auto.commit": False})
+def member(cluster: Cluster, group: str, name: str, protocol: str = "classic") -> Consumer:
+    consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "client.id": name, "enable.auto.commit": False, "group.protocol": protocol})
     consumer.subscribe(["orders"])
     return consumer
 
@@ -161,6 +161,27 @@ def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster
         expect(page.get_by_role("list", name="Rebalances")).to_contain_text("(client bert) left")
         page.get_by_role("link", name="orders partition 1, lag 7").click()
         expect(rows(page, "Records").get_by_role("button")).to_have_text([str(offset) for offset in range(ORDERS - 7, ORDERS)])
+
+
+def test_the_picture_shows_who_has_yet_to_revoke(page: Page, cluster: Cluster) -> None:
+    commit(cluster, "shipping", {partition: ORDERS - 40 * partition for partition in range(6)})
+    lanes = page.get_by_role("list", name="Members and their partitions").get_by_role("listitem")
+    with member(cluster, "shipping", "anna", "consumer") as anna:
+        share(anna)
+        visit(page, cluster, "group", name="shipping")
+        # A consumer revokes partitions only when it polls.
+        with member(cluster, "shipping", "bert", "consumer") as bert:
+            expect(lanes.filter(has_text="anna")).to_contain_text("3 to revoke")
+            expect(lanes.filter(has_text="anna").get_by_role("link", name="to be revoked")).to_have_count(3)
+            expect(lanes.filter(has_text="bert").get_by_role("link", name="awaited")).to_have_count(3)
+            expect(page.get_by_role("list", name="Rebalances")).to_contain_text("to revoke partitions")
+            expect(page.get_by_role("button", name="Reset offsets")).to_be_visible()
+            check_access(page, "reconciling")
+            share(anna, bert)
+            expect(lanes.locator(".tile")).to_have_count(6)
+            expect(page.get_by_role("list", name="Rebalances")).to_contain_text("reconciled after another")
+            visit(page, cluster, "groups", search="shipping")
+            expect(rows(page, "Groups")).to_contain_text([re.compile("600.*Stable.*consumer.*2")])
 
 
 def test_offsets_are_reset_to_what_the_preview_has_shown(page: Page, cluster: Cluster) -> None:
