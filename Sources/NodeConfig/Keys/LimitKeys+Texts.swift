@@ -15,8 +15,14 @@ extension LimitKeys {
         The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines \
         are lost.
         """,
+        "limits.archive.merge-objects-min": """
+        Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
+        """,
         "limits.archive.object-bytes-max": """
         Maximum bytes of records in one object. A larger record batch gets its own object.
+        """,
+        "limits.archive.stop-flush-max-ms": """
+        How long a stopping node waits for the upload of records that are not archived yet. It then stops anyway.
         """,
         "limits.archive.uploads-max": """
         Concurrent uploads per core.
@@ -260,6 +266,10 @@ extension LimitKeys {
         "limits.scrub.interval-ms": """
         Time between the starts of two passes of the scrubber over all stored data. The first pass starts a minute after the \
         node, or after this time if that is shorter.
+        """,
+        "limits.seaweedmq.stall-max-ms": """
+        The longest that a partition's records wait for SeaweedMQ without any progress before the node reports \
+        `publishing_stalled`.
         """,
         "limits.snapshots.bytes-per-second": """
         Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the \
