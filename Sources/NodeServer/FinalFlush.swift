@@ -17,10 +17,11 @@ struct FinalFlush {
         (self.node, self.logger, timeLeft) = (node, logger, node.configuration.limits.archive.stopFlushMax)
     }
 
-    /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload.
+    /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload. A single
+    /// node flushes too, because it may be unable to take a recovery point once its transaction coordinators have stopped.
     mutating func flushCluster() async {
         let peers = node.nodes.living
-        if !peers.isEmpty, node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
+        if node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
     }
 
     /// Uploads the last records of the partitions that this node still leads.
@@ -43,7 +44,7 @@ struct FinalFlush {
             let isLate = ContinuousClock.now - began >= timeLeft
             if own.waiting == 0 && waiting.isEmpty || isLate {
                 if isLate || own.failing > 0 {
-                    logger.warning("stopping although not all records are archived; they stay on the nodes' disks")
+                    logger.warning("stopping although some records may not be archived; they stay on the nodes' disks")
                 }
                 return
             }

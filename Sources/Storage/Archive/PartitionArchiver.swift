@@ -32,6 +32,7 @@ package final class PartitionArchiver {
     private let manifest: ManifestUpdater
     private let tidier: ArchiveTidier
     private let merger: ArchiveMerger
+    private lazy var restorer = PartitionRestorer(partition)
     package let compactor: ArchiveCompactor
     /// A restore, a step of a compaction or a merge is running. Each changes the list of objects, so they exclude each other.
     private var isRewriting = false
@@ -65,11 +66,12 @@ package final class PartitionArchiver {
 
     private var trouble: String? {
         guard partition.environment.archive != nil else { return Self.withoutArchive }
-        return uploadTrouble ?? compactor.backoff.trouble ?? tidier.backoff.trouble ?? merger.backoff.trouble
+        let background = compactor.backoff.trouble ?? tidier.backoff.trouble ?? merger.backoff.trouble
+        return uploadTrouble ?? partition.leadership?.missingObjects ?? background
     }
 
     /// Why records do not reach the archive.
-    private var uploadTrouble: String? { backoff.trouble ?? obstacle ?? uploads.backoff.trouble ?? manifest.backoff.trouble }
+    package var uploadTrouble: String? { backoff.trouble ?? obstacle ?? uploads.backoff.trouble ?? manifest.backoff.trouble }
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.written?.extent.end : partition.archiveEnd }
@@ -99,8 +101,10 @@ package final class PartitionArchiver {
         guard partition.isLeading, partition.replica.featureLevel >= FeatureLevel.archive else { return nil }
         if partition.isToBeRestored { return isRewriting || now < backoff.pausedUntil ? nil : Job(kind: .restore, urgency: .max) }
         guard partition.mayChangeArchive else { return nil }
-        obstacle = partition.usesManifest ? access.obstacle : nil
-        guard !partition.usesManifest || access.ownerEpoch != nil, tidier.prepare(isRewriting: isRewriting) else { return nil }
+        obstacle = access.obstacle
+        guard partition.usesManifest ? access.ownerEpoch != nil : !access.isForeign, tidier.prepare(isRewriting: isRewriting) else {
+            return nil
+        }
         if manifest.isDue(at: now, access, isSettled: uploads.isIdle && !compactor.isRunning) {
             return Job(kind: .manifest, urgency: .max - 1)
         }
@@ -118,7 +122,7 @@ package final class PartitionArchiver {
     ///   - done: called on this core when the job has succeeded or failed.
     package func run(_ job: Job, _ access: ArchiveAccess, progress: @escaping () -> Void, done: @escaping () -> Void) {
         guard let epoch = partition.leadership?.epoch else { return done() }
-        // A cluster at an older feature level has no manifest, and so no owner.
+        // A cluster at an older feature level has no manifest, and cannot become the owner.
         let owned = partition.usesManifest ? access.store : nil
         let store: any ObjectStore = owned ?? access.store.base
         func rewriting() -> () -> Void {
@@ -130,9 +134,9 @@ package final class PartitionArchiver {
         }
         switch job.kind {
         case .restore: restore(from: access.store.base, epoch, rewriting())
-        case .manifest: manifest.write(to: access.store, epoch: epoch, done: done)
+        case .manifest: manifest.write(access, epoch: epoch, done: done)
         case .upload: uploads.start(to: store, owned, epoch: epoch, progress: progress, done: done)
-        case .tidy: tidier.run(in: access.store.base, owned, epoch: epoch, done: done)
+        case .tidy: tidier.run(in: access.store, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .merge: merger.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         }
@@ -140,37 +144,10 @@ package final class PartitionArchiver {
 
     // MARK: - Restoring
 
-    /// Scans what an earlier cluster archived, and proposes that the partition begins with it.
     private func restore(from store: any ObjectStore, _ epoch: Int32, _ done: @escaping () -> Void) {
-        let (place, now) = (partition.settings.place, partition.environment.clock.wallTime.milliseconds)
-        let (mutant, level) = (partition.mutant, partition.replica.featureLevel)
-        let abortedMax = level >= FeatureLevel.abortIndex ? partition.limits.recordLog.abortedPerSegment : .max
-        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> Result<ByteBuffer, StorageError> in
-            do throws(StorageError) {
-                let restored = try RestoredPartition(place, in: store, epoch: epoch, at: now, abortedMax: abortedMax, mutant: mutant)
-                let needed = restored.snapshot.image.featureLevel
-                guard needed <= level else {
-                    throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
-                }
-                return .success(restored.encoded)
-            } catch {
-                return .failure(error)
-            }
-        } done: { [self] restored in
-            guard partition.leadership?.epoch == epoch else { return done() }
-            switch restored {
-            case .success(let encoded):
-                backoff.succeeded()
-                partition.proposeQuietly(ArchivingCommand.restore(encoded)) { [self] in
-                    // The partition has accepted no records yet, so none are in flight.
-                    partition.leadership?.nextOffset = partition.log.endOffset
-                    partition.leadership?.seenByRetention = partition.log.endOffset
-                    done()
-                }
-            case .failure(let error):
-                backoff.failed(error.cause, in: partition)
-                done()
-            }
+        restorer.run(from: store, epoch: epoch) { [self] failure in
+            if let failure { backoff.failed(failure.cause, in: partition) } else { backoff.succeeded() }
+            done()
         }
     }
 }
