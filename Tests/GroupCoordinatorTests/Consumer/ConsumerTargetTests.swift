@@ -110,6 +110,15 @@ struct ConsumerTargetTests {
         #expect(b.epoch == 3)
     }
 
+    @Test func aBurstOfJoinsSharesItsAssignments() {
+        coordinator.comparesImages = false
+        let members = (100..<200).map { TestConsumer(coordinator, "m\($0)") }
+        for member in members { member.join() }
+        coordinator.advance(.milliseconds(2))
+        #expect(coordinator.consumerGroup?.assignmentEpoch == 101)
+        #expect(coordinator.consumerGroup?.history.suffix(2).map(\.members) == [65, 100])
+    }
+
     @Test func aLargeGroupIsAssignedOnAWorkerWhileItsJoinWaits() {
         let coordinator = TestCoordinator.withTopic(partitions: 5000)
         let a = TestConsumer(coordinator, "a")

@@ -29,6 +29,9 @@ struct TargetPlanning {
 package final class TargetPlanner {
     /// After this many outdated results in a row, the next is used, so that constant joins cannot keep a group without any assignment.
     private static let droppedMax = 3
+    /// A group with more members pauses after each job on the core, so that a burst of joins shares a few jobs.
+    private static let unpacedMembersMax = 64
+    private static let pausePerMember: Duration = .microseconds(25)
     /// How long a new coordinator waits for its metadata to catch up. Only a recovery from a lost majority can keep it behind for good.
     private static let catchUpMax: Duration = .seconds(30)
 
@@ -66,11 +69,18 @@ package final class TargetPlanner {
         let catalog = state.catalog
         guard !group.planning.isRunning, isDue(group, catalog, at: decision.now) else { return }
         guard group.planning.notBefore <= decision.now else {
-            if group.heldHeartbeats > 0 { table.timers.arm(group.planning.timer, for: .target(group), at: group.planning.notBefore) }
-            return
+            return table.timers.arm(group.planning.timer, for: .target(group), at: group.planning.notBefore)
         }
         (group.planning.checkedVersion, group.planning.replacements) = (catalog.version, 0)
-        if let result = begin(for: group, catalog, &decision) { install(result, in: group, &decision) }
+        guard let result = begin(for: group, catalog, &decision) else { return }
+        let members = group.members.count
+        if members > Self.unpacedMembersMax { group.planning.notBefore = decision.now + Self.pausePerMember * members }
+        install(result, in: group, &decision)
+    }
+
+    /// Whether the group will have a new target in a moment.
+    func isAssigning(_ group: LiveConsumerGroup, at now: Instant) -> Bool {
+        !group.logged.hasCurrentTarget && (group.planning.isRunning || group.planning.notBefore < now + state.limits.heartbeatPause)
     }
 
     private func isDue(_ group: LiveConsumerGroup, _ catalog: any GroupCatalog, at now: Instant) -> Bool {

@@ -57,7 +57,7 @@ struct HeartbeatPace {
     /// How long the heartbeat that was just noted may be held; nil if not at all.
     /// - Parameters:
     ///   - isJoin: Java has no interval yet when it joins, so it would be busy for the whole hold.
-    ///   - isAssigning: a worker thread is computing the target. Any client can wait a moment for its first assignment.
+    ///   - isAssigning: the joining member is about to get a target. Any client can wait a moment for its first assignment.
     func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
         // The client may know an interval from another coordinator, which was no shorter than this.
         let known = min(told ?? limits.heartbeatPause * 3, interval)

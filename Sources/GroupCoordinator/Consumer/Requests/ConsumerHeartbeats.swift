@@ -169,7 +169,8 @@ package final class ConsumerHeartbeats {
             return respond(to: open, of: member, in: group, isChanged: false, &decision)
         }
         roster.planner.refresh(group, &decision)
-        if mayHold, let hold = member.pace.hold(isJoin: open.isJoin, isAssigning: group.planning.isRunning, state.limits) {
+        let isAssigning = open.isJoin && roster.planner.isAssigning(group, at: now)
+        if mayHold, let hold = member.pace.hold(isJoin: open.isJoin, isAssigning: isAssigning, state.limits) {
             open.holdUntil = now + hold
         }
         proceed(with: open, of: member, in: group, &decision)
