@@ -161,7 +161,7 @@ struct GroupMigrationTests {
     }
 
     @Test(arguments: [["t"], ["t", "u"]]) func aClassicSuccessorOfTheLastStaticConsumerGetsAValidGeneration(topics: [String]) {
-        _ = coordinator.stableConsumers("a", isStatic: true)
+        coordinator.stableConsumers("a", isStatic: true)[0].send { $0.serverAssignor = "uniform" }
         let successor = TestMember(coordinator, instance: "i-a")
         successor.subscribe(to: topics)
         successor.enter(successor.join())

@@ -47,7 +47,8 @@ package struct AssignmentJob: Equatable, Sendable {
         let changedTopic = firstChange(in: topics)
         if let changedTopic {
             result.cause = RebalanceCause(.topicsChanged, detail: changedTopic)
-        } else if assignor.rawValue != membership.assignor, !topics.isEmpty {
+        } else if assignor.rawValue != membership.assignor, !topics.isEmpty, membership.index.classicMembers < membership.members.count {
+            // Classic members name no assignor, so a group that has only them keeps its target.
             result.cause = RebalanceCause(.assignorChanged, detail: assignor.rawValue)
         } else if membership.hasCurrentTarget {
             return result
