@@ -19,7 +19,8 @@ final class Member: BenchMember {
         case idle, joining, syncing, stable, left
     }
 
-    private unowned let group: MemberGroup
+    /// Strong, because responses still arrive after a failed benchmark has dropped its groups.
+    private let group: MemberGroup
     private let pipe: RequestPipe
     private let loop: any EventLoop
     private let versions: Versions

@@ -8,7 +8,8 @@ import NIOCore
 final class ReconcilingMember: BenchMember {
     private static let pause: TimeAmount = .milliseconds(20)
 
-    private unowned let group: MemberGroup
+    /// Strong, because responses still arrive after a failed benchmark has dropped its groups.
+    private let group: MemberGroup
     private let pipe: RequestPipe
     private let loop: any EventLoop
     private let version: Int16
