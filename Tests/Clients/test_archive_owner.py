@@ -91,6 +91,7 @@ def test_stopping_the_nodes_one_by_one_archives_every_record(store: FaultyStore,
     cluster = archiving_cluster(new_cluster, store.endpoint, SLOW)
     cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "4", "--config", "remote.storage.enable=true")
     cluster.wait_whole()
+    cluster.nodes[0].martlet("archive", "flush")
     cluster.nodes[0].stop()
     for partition in range(4):
         produce(cluster.nodes[2], "t", 5, partition)
@@ -103,6 +104,8 @@ def test_a_flush_and_a_stop_upload_what_waits(store: FaultyStore, new_node: Call
     node = archiving_node(new_node, store.endpoint, SLOW)
     assert "no topic is archived" in node.martlet("archive", "flush")
     Confluent(node.address).create_topic("t", 1, TIERED)
+    # A new topic causes a recovery point, which would upload the records.
+    node.martlet("archive", "flush")
     produce(node, "t", 3)
     until(lambda: figure(node, "martlet_archive_oldest_waiting_seconds", "t") >= 2, "the age of the waiting records is not reported")
     assert archived_end(store.endpoint, "t") == 0
