@@ -101,6 +101,7 @@ import Testing
         try cluster.run(for: .seconds(1))
         cluster.kill(3)
         cluster.world.nodes[2].disk.faults.capacity = .max
+        try cluster.run(for: .seconds(1))
         try cluster.appendRecords(5)
         try cluster.run(for: .seconds(30))
         cluster.start(3)
