@@ -123,7 +123,6 @@ final class ConsumerGroupTable {
     private func forget(_ member: LiveConsumer, in group: LiveConsumerGroup) {
         group.members[member.id] = nil
         memberCount -= 1
-        member.absence = nil
         timers.cancel(member.expiryTimer)
         timers.cancel(member.holdTimer)
     }

@@ -25,29 +25,41 @@ struct ConsumerRoster {
         for info: ConsumerMemberInfo, id: String, replacing former: ConsumerMember?, in name: String, from client: GroupClient
     ) throws(MemberRefusal) {
         let logged = table.live[name]?.logged
-        var growth = info.footprint(id: id) - (former.map { $0.info.footprint(id: $0.id) } ?? 0)
-        if logged?.index.subscriptions[info.subscription] == nil {
-            growth += info.subscription.footprint
-            let catalog = state.catalog
-            for name in info.subscription.names {
-                guard let topic = catalog.topic(named: name.text), logged?.topics[topic.id] == nil else { continue }
-                growth += Int(topic.partitionCount) * (GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes)
-            }
-        }
         if let pattern = info.subscription.pattern, let index = logged?.index, index.expressions[pattern.expression.text] == nil {
             // Each expression is matched against every topic, on a worker thread that all groups share.
-            let sizes = Dictionary(
-                index.subscriptions.keys.compactMap(\.pattern).map { ($0.expression, Int($0.size)) }, uniquingKeysWith: max)
-            guard sizes.count < state.limits.expressionsMax, sizes.values.reduce(Int(pattern.size), +) <= 2 * TopicExpression.maximumSize
-            else {
+            let staying = index.subscriptions.filter { $0.value > 1 || $0.key != former?.info.subscription }.compactMap(\.key.pattern)
+            let sizes = Dictionary(staying.map { ($0.expression, Int($0.size)) }, uniquingKeysWith: max)
+            let total = sizes.values.reduce(Int(pattern.size), +)
+            guard sizes.count < state.limits.expressionsMax, total <= 2 * TopicExpression.maximumSize else {
                 throw MemberRefusal(.groupMaxSizeReached, "The group has too many regular expressions, or too large ones.")
             }
         }
         // The metadata of the classic members must fit one log entry if the group becomes classic (KAFKA-20845).
         let added = (info.classic?.metadataBytes ?? 0) - (former?.info.classic?.metadataBytes ?? 0)
-        guard added <= 0 || added + (logged?.index.classicMetadataBytes ?? 0) <= state.limits.groupMetadataBytesMax,
-            state.memory.admits(growth, for: name, by: client)
-        else { throw MemberRefusal(.groupMaxSizeReached, "The coordinator has no memory left for this group.") }
+        guard added <= 0 || added + (logged?.index.classicMetadataBytes ?? 0) <= state.limits.groupMetadataBytesMax else {
+            throw MemberRefusal(.groupMaxSizeReached, "The metadata of the group's classic members is too large.")
+        }
+        var growth = info.footprint(id: id) - (former.map { $0.info.footprint(id: $0.id) } ?? 0)
+        if logged?.index.subscriptions[info.subscription] == nil {
+            let partitionBytes = GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes
+            growth += info.subscription.footprint + partitionsAdded(by: info.subscription, to: logged) * partitionBytes
+        }
+        // Other groups may have used the memory up. That can pass, so the code must not be fatal to the client.
+        guard state.memory.admits(growth, for: name, by: client) else {
+            throw MemberRefusal(.coordinatorLoadInProgress, "The coordinator has no memory left for this group.")
+        }
+    }
+
+    /// The most partitions that a subscription can add to the group's target. An expression may match every topic.
+    private func partitionsAdded(by subscription: TopicSubscription, to logged: ConsumerMembership?) -> Int {
+        let catalog = state.catalog
+        guard subscription.pattern == nil else {
+            return max(0, catalog.partitionCount - (logged?.topics.values.reduce(0) { $0 + Int($1.partitionCount) } ?? 0))
+        }
+        return subscription.names.reduce(0) { sum, name in
+            guard let topic = catalog.topic(named: name.text), logged?.topics[topic.id] == nil else { return sum }
+            return sum + Int(topic.partitionCount)
+        }
     }
 
     /// Adds or updates a member, and raises the group epoch if the member's topics have changed.
@@ -59,7 +71,6 @@ struct ConsumerRoster {
         if let predecessor { table.replace(predecessor, with: id, in: group, &decision) }
         let former = group.logged.members[id]?.info.subscription
         let member = table.set(info, of: id, in: group, &decision)
-        if former == nil { noteRestart(of: info, in: group) }
         if former.map({ $0 != info.subscription }) ?? !info.subscription.isEmpty {
             let kind: RebalanceCause.Kind = former == nil ? .memberJoined : predecessor == nil ? .metadataChanged : .staticReplaced
             table.raiseEpoch(of: group, [RebalanceCause(kind, of: group.logged(member), reason: reason)], &decision)
@@ -106,24 +117,7 @@ struct ConsumerRoster {
         let interval = member.pace.told ?? member.classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
         let due = (isGone ? member.lastSeen : closedAt) + interval + limits.disconnectReturn
         let until = max(due, closedAt + (isGone ? limits.disconnectGrace : max(limits.disconnectGrace, limits.reconnectWait)))
-        if member.absence == nil {
-            if group.absent.count > group.members.count { group.absent.removeAll { $0.absence == nil } }
-            group.absent.append(member)
-        }
         member.absence = (closedAt, min(until, member.absence?.until ?? until))
         table.armExpiry(of: member, in: group)
-    }
-
-    /// A disconnected member with a newcomer's client id and host is presumed to be that client before a restart, because a client that
-    /// only reconnects keeps its member id.
-    private func noteRestart(of newcomer: ConsumerMemberInfo, in group: LiveConsumerGroup) {
-        group.absent.removeAll { $0.absence == nil }
-        for member in group.absent {
-            let info = group.logged(member).info
-            guard let since = member.absence?.since, info.clientID.hasSameBytes(as: newcomer.clientID),
-                info.clientHost == newcomer.clientHost
-            else { continue }
-            disconnected(member, in: group, closedAt: since, isGone: true)
-        }
     }
 }

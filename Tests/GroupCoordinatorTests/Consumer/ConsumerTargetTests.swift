@@ -55,6 +55,30 @@ struct ConsumerTargetTests {
         #expect(codes == [ErrorCode.none, ErrorCode.none, .groupMaxSizeReached])
     }
 
+    @Test func aMemberMayReplaceItsOwnExpressionAtTheLimit() {
+        var limits = GroupLimits()
+        limits.expressionsMax = 1
+        let a = TestConsumer(TestCoordinator.withTopic(limits: limits), "a")
+        for expression in ["t", "u"] { #expect(a.sendFull { $0.subscribedTopicRegex = expression }.value?.errorCode == ErrorCode.none) }
+    }
+
+    @Test func anExpressionNeedsMemoryForThePartitionsThatItMayMatch() {
+        let coordinator = TestCoordinator.withTopic(partitions: 1000, bytesMax: 40_000)
+        let join = TestConsumer(coordinator, "a").sendFull { ($0.subscribedTopicNames, $0.subscribedTopicRegex) = ([], ".*") }
+        #expect(join.value?.errorCode == .coordinatorLoadInProgress && coordinator.log.isEmpty)
+    }
+
+    @Test func aMemberWithAnExpressionHearsOfNoNewerTargetWhileItRevokes() {
+        let a = TestConsumer(coordinator, "a")
+        (a.topics, a.expression) = ([], "t")
+        a.join()
+        for id in ["b", "c", "d"] {
+            TestConsumer(coordinator, id).join()
+            a.send()
+        }
+        #expect(a.partitions == [0, 1])
+    }
+
     @Test func newPartitionsAndARecreatedTopicAreAssigned() throws {
         let a = coordinator.stableConsumers("a")[0]
         coordinator.metadata.change { $0.topics["t"]?.partitionCount = 5 }
@@ -253,11 +277,15 @@ struct ConsumerTargetTests {
         let a = coordinator.stableConsumers("a")[0]
         let old = TestConsumer(coordinator, "a")
         a.disconnect(isGone: false)
+        // Another process with the same client id and host says nothing about the member.
+        let twin = TestConsumer(coordinator, "b")
+        twin.client.clientID = a.client.clientID
+        twin.sendFull { $0.subscribedTopicNames = [] }
         coordinator.advance(.seconds(10))
         a.reconnect()
         a.sendFull()
         old.disconnect(isGone: true)
-        coordinator.advance(.seconds(40))
+        coordinator.advance(.seconds(30))
         #expect(a.send().value?.errorCode == ErrorCode.none && a.epoch == 2)
     }
 
@@ -267,7 +295,7 @@ struct ConsumerTargetTests {
         let coordinator = TestCoordinator.withTopic(bytesMax: 40_000)
         let members = (0..<40).map { TestConsumer(coordinator, "m\($0)") }
         let admitted = members.filter { $0.join().value?.errorCode == ErrorCode.none }
-        #expect((2..<40).contains(admitted.count) && members[39].join().value?.errorCode == .groupMaxSizeReached)
+        #expect((2..<40).contains(admitted.count) && members[39].join().value?.errorCode == .coordinatorLoadInProgress)
         coordinator.settle(admitted)
         let counted = coordinator.logic.state.memory.shard["g"]
         coordinator.changeLeader()

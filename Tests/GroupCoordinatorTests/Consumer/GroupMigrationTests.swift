@@ -125,6 +125,16 @@ struct GroupMigrationTests {
         #expect(classic.beat() == .unknownMemberId)
     }
 
+    @Test func aRemovedClassicMemberLearnsThatItsPartitionsAreLost() {
+        let classic = mixed().classic
+        classic.leave()
+        classic.subscribe(owning: [2, 3])
+        #expect(classic.join().value?.errorCode == .unknownMemberId)
+        // A client that keeps its claims must still get in with a new id.
+        classic.id = ""
+        #expect(classic.join().value?.errorCode == ErrorCode.none)
+    }
+
     // KAFKA-20640, KAFKA-20662
     @Test func aClassicMemberThatDoesNotFitIsRejected() {
         _ = coordinator.stableConsumers("a")

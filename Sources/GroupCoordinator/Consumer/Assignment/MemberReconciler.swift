@@ -20,7 +20,7 @@ struct MemberReconciler {
         guard logged.info.classic == nil else { return }
         if progress.revoking.isEmpty {
             member.rebalanceDeadline = nil
-        } else if !progress.revoking.contains(where: { $0 == logged.progress.revoking.first }) {
+        } else if progress.revoking != logged.progress.revoking {
             member.rebalanceDeadline = (decision.now + logged.info.rebalanceTimeout, .notRevoked)
             table.armExpiry(of: member, in: group)
         }
@@ -48,7 +48,9 @@ struct MemberReconciler {
         let target = membership.hasCurrentTarget || subscription.pattern != nil ? member.target : member.target.filter(isNamed)
         let ignoresHolders = state.mutant == .partitionGivenBeforeRevoked
         var next = member.progress.advanced(to: target, epoch: epoch, owned: owned) { !ignoresHolders && group.heldPartitions.contains($0) }
-        if !next.revoking.isEmpty { next.alsoRevoke { !target.containsSorted($0) && !isNamed($0) } }
+        guard !next.revoking.isEmpty else { return next }
+        // A member that is revoking loses unsubscribed topics at once. Any topic of the group may match its expression.
+        next.alsoRevoke { subscription.pattern == nil ? !isNamed($0) : membership.topics[$0.topic] == nil }
         return next
     }
 

@@ -77,8 +77,8 @@ final class LiveConsumerGroup {
     var heldPartitions: Set<GroupTopicPartition> = []
     /// For partitions that are not free yet, the member whose held heartbeat waits for them.
     var waiters: [GroupTopicPartition: String] = [:]
-    /// Members that may have lost their connection and sent no request since.
-    var absent: [LiveConsumer] = []
+    /// Hashes of the member ids that were handed out with MEMBER_ID_REQUIRED lately and not used yet.
+    var issuedIDs: Set<Int> = []
     /// The causes of the next target assignment.
     var draft: RebalanceDraft?
     var planning = TargetPlanning()

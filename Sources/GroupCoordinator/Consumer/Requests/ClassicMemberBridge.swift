@@ -9,6 +9,9 @@ import NIOCore
 /// A classic member's generation is its member epoch, and the coordinator assigns. The member takes its steps in JoinGroup, whose
 /// subscription names the partitions that it still owns. Heartbeat tells it when to rejoin.
 struct ClassicMemberBridge {
+    /// A client whose id was forgotten only has to ask for another, and only if it claims partitions.
+    private static let issuedIDsMax = 1024
+
     let roster: ConsumerRoster
     let classic: ClassicProtocol
 
@@ -33,7 +36,15 @@ struct ClassicMemberBridge {
             }
             let isNewID = request.memberId.isEmpty
             let id = isNewID ? classic.makeMemberID(request.groupInstanceId ?? client.clientID) : request.memberId
-            if isNewID, request.groupInstanceId == nil, version >= 4 { return .failed(.memberIdRequired, member: id) }
+            if isNewID, request.groupInstanceId == nil, version >= 4 {
+                if group.issuedIDs.count >= Self.issuedIDsMax { group.issuedIDs = [] }
+                group.issuedIDs.insert(Name(id).hashValue)
+                return .failed(.memberIdRequired, member: id)
+            }
+            // A member that was removed must learn that its partitions are lost. Otherwise it would commit their old offsets.
+            if !isNewID, former == nil, group.issuedIDs.remove(Name(id).hashValue) == nil, !owned.isEmpty {
+                return .failed(.unknownMemberId, member: "")
+            }
             try roster.checkRoom(for: info, id: id, replacing: former.map { group.logged($0) }, in: group.name, from: client)
 
             let epoch = group.logged.epoch
