@@ -57,7 +57,8 @@ extension ConsumerGroups {
         switch state.membership(of: group) {
         case .consumer(let logged): decision.answer(reply, consumer.reporter.describe(group, logged))
         case .classic, nil:
-            let message = "Group \(group.prefix(bytesMax: 1024)) is not a consumer group."
+            let problem = state.membership(of: group) == nil ? "not found" : "is not a consumer group"
+            let message = "Group \(group.prefix(bytesMax: 1024)) \(problem)."
             decision.answer(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
         }
     }
