@@ -43,6 +43,15 @@ def join(group: Group, library: str, **options: object) -> MemberProcess:
     return member
 
 
+def leave(members: list[MemberProcess]) -> None:
+    """All at the same time."""
+    for member in members:
+        member.tell("leave")
+    for member in members:
+        member.wait("left")
+        member.finish()
+
+
 def start_load(group: Group) -> SlowLoad:
     return SlowLoad("load", group.node.address, group.topic, group.partitions).start()
 
@@ -58,10 +67,7 @@ def finish(group: Group, load: SlowLoad, members: list[MemberProcess]) -> dict[i
     assert not load.errors
     ends = {partition: offset + 1 for partition, offset in sorted(load.acknowledged.values())}
     group.wait_for("all consumed", lambda: group.all_consumed(ends))
-    for member in members:
-        member.tell("leave")
-    for member in members:
-        member.leave()
+    leave(members)
     group.check_ownership()
     group.check_once()
     assert not [event for member in group.members for event in member.all("error", "lost") if event.get("parts") != []]
@@ -194,7 +200,11 @@ def test_each_record_is_transformed_once_while_the_coordinator_is_killed(new_clu
 
     def wait_for_progress() -> None:
         before = {program: len(program.all("done")) for each in transformations for program in each.programs}
-        until("every program commits", lambda: all(len(program.all("done")) > count for program, count in before.items()))
+        for program, count in before.items():
+            try:
+                until("it commits", lambda: len(program.all("done")) > count)
+            except AssertionError as error:
+                pytest.fail(f"{program.library}: {error}: {program.complaints()}")
 
     try:
         wait_for_progress()
@@ -249,10 +259,7 @@ def roll(group: Group, members: list[MemberProcess], at_once: int, **options: ob
     """Replaces the members, a few at a time, and waits each time until the partitions are shared again."""
     for first in range(0, len(members), at_once):
         leaving = members[first : first + at_once]
-        for member in leaving:
-            member.tell("leave")
-        for member in leaving:
-            member.leave()
+        leave(leaving)
         members[first : first + at_once] = [join(group, member.library, **options) for member in leaving]
         group.wait_shared(members)
 
