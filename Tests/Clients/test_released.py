@@ -138,8 +138,8 @@ def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..
     stored, found = V0_2.stored("archived"), contents(node.address)
     assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
     del found["topic_ids"]  # a restore creates the topics again
-    for topic in found["topics"].values():  # the release began the new leader epochs right after the archived ones
-        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].replace(":1000", ":0")
+    for topic in found["topics"].values():  # the release left no gap in the leader epochs, and had no options
+        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":1000:whole")[0] + ":0"
     # The topics differ from the listing: they gain `archive.origin`, and the archive is compacted further than the node's segments were.
     assert_contents({"groups": stored["groups"], **recorded(V0_2, "restored")}, found)
 

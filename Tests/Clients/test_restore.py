@@ -231,6 +231,24 @@ def test_a_different_topic_of_the_same_name_gets_no_offsets(lost: Node, new_node
     assert "old " in node.martlet("archive", "status")
 
 
+def test_the_old_cluster_cannot_take_the_archive_back(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    restore(node)
+    assert "restored to another point" in restore(node, "--latest", status=1)
+    assert "this cluster has lost the archive" in restore(lost, status=1)
+    assert "epoch 2" in inspect(node, "list")
+
+
+def test_a_user_cannot_read_another_topic_through_its_origin(new_node: NewNode, store: FaultyStore) -> None:
+    node = archiving_node(new_node, store.endpoint, {**CONFIG, **SECURED})
+    node.martlet("users", "set", "alice", password="secret")
+    node.martlet("acls", "add", "alice", "--allow", "create", "--topic", "mine")
+    words = ["topics", "create", "mine", "--config", "remote.storage.enable=true", "--config", f"archive.origin={'A' * 22}:0:name=payments:read-only"]
+    login = ["--user", "alice", "--mechanism", SCRAM_256]
+    said = node.martlet(*words, *login, bootstrap=f"127.0.0.1:{node.login_port}", status=1, MARTLET_PASSWORD="secret")
+    assert "needs Alter on the cluster" in said
+
+
 def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
     node, before = archiving_node(new_node, store.endpoint, CONFIG), objects(store.endpoint)
     assert "3 records restored" in restore(node, "--read-only")

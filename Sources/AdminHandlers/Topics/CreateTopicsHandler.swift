@@ -32,6 +32,18 @@ struct CreateTopicsHandler: RequestHandler {
             denied.append(failure(topic.name, .topicAuthorizationFailed, denial))
             return true
         }
+        // An origin with options can name the archived records of any topic.
+        if !access.hasOnCluster(.alter) {
+            let key = TopicConfigs.archiveOrigin.name
+            message.topics.removeAll { topic in
+                // Any third field counts, so that this does not depend on how the value is normalized later.
+                let values: [String] = topic.configs.filter { $0.name == key }.compactMap(\.value)
+                guard values.contains(where: { $0.split(separator: ":").count > 2 }) else { return false }
+                denied.append(
+                    failure(topic.name, .topicAuthorizationFailed, "Restoring a topic from the archive needs Alter on the cluster"))
+                return true
+            }
+        }
         return .without(denied) { answer, denied in answer.topics += denied }
     }
 

@@ -106,6 +106,20 @@ package struct ArchiveInventory: Sendable {
         return nil
     }
 
+    /// The groups' offsets for a topic at its recovery point. If that has none, an earlier owner's point may: the later owner was then lost
+    /// before its restore had committed them.
+    package func offsets(of topic: ClusterManifest.Topic, excluding excluded: String?) -> [RecoveryPoint.GroupOffsets] {
+        for point in points where point.clusterID != excluded {
+            guard let name = point.topics.first(where: { $0.id == topic.id })?.name else { continue }
+            let found = point.offsets.filter { $0.topic == name }
+            if !found.isEmpty { return found }
+        }
+        return []
+    }
+
+    /// Whether the cluster's part of the manifest is lost, although an owner has come as far as a recovery point.
+    package var lacksManifest: Bool { manifest == nil && !points.isEmpty }
+
     /// Makes a cluster the archive's owner. Read the inventory again afterwards, because the former owner may have changed the archive
     /// until then. Blocks.
     /// - Parameter newArchiveID: a random id, which is used if the archive has no owner.

@@ -10,6 +10,9 @@ package struct TopicRestore: Sendable {
         package var isLatest = false
         package var isReadOnly = false
         package var skipsGaps = false
+        /// Whether the nodes also get the ends of a topic that is restored whole. Otherwise a node that finds no objects restores an empty
+        /// partition. It needs `FeatureLevel.archiveManifest`.
+        package var passesEnds = false
 
         package init(target: String) { self.target = target }
     }
@@ -50,7 +53,8 @@ package struct TopicRestore: Sendable {
         _ entries: [ArchiveInventory.Entry], of inventory: ArchiveInventory, _ options: Options, in store: any ObjectStore
     ) throws -> [TopicRestore] {
         // The target's own point lacks the offsets of a restore that was interrupted.
-        let points = entries.map { inventory.point(for: $0.topic, excluding: options.isReadOnly ? nil : options.target) }
+        let excluded: String? = options.isReadOnly ? nil : options.target
+        let points = entries.map { inventory.point(for: $0.topic, excluding: excluded) }
         let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1?.topic.ends.count ?? 0) : 0 }
         let all = entries.indices.flatMap { topic in (0..<counts[topic]).map { (topic: topic, index: $0) } }
         let epoch = inventory.owner?.epoch ?? 0
@@ -73,7 +77,7 @@ package struct TopicRestore: Sendable {
             let at = options.isLatest || !entries[number].topic.isArchived ? nil : points[number]
             return TopicRestore(
                 entry: entries[number], parts: Array(parts.prefix(counts[number])), point: at?.point,
-                offsets: at?.point.offsets.filter { $0.topic == at?.topic.name } ?? [], options: options)
+                offsets: at?.point == nil ? [] : inventory.offsets(of: entries[number].topic, excluding: excluded), options: options)
         }
     }
 
@@ -161,6 +165,7 @@ package struct TopicRestore: Sendable {
         origin.skipsGaps = options.skipsGaps && parts.contains { $0.history.hasManifest && !$0.missing.isEmpty }
         // After a gap is skipped without the nodes' help, a partition may end before the point.
         if point != nil { origin.ends = parts.map { part in part.recoveryEnd.map { min($0, part.history.endOffset) } } }
+        if point == nil, options.passesEnds { (origin.isWhole, origin.ends) = (true, parts.map { Int64?($0.history.endOffset) }) }
         // Most partitions need no end unless the former owner is still uploading.
         if "\(origin)".utf8.count > MetadataLimits().configValueBytesMax { origin.ends = parts.map(\.cut) }
         configs[TopicConfigs.remoteStorageEnable.name] = "true"

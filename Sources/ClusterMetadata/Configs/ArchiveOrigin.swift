@@ -1,6 +1,6 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
 ///
-/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps` and `:ends=LIST` may
+/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole` and `:ends=LIST` may
 /// follow.
 package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
@@ -16,7 +16,10 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     package var skipsGaps = false
     /// Each partition's end offset at the recovery point. The partition is restored up to its first commit marker from there on. A
     /// partition without an offset is restored whole.
+    /// A partition whose archive does not reach its offset is not restored.
     package var ends: [Int64?] = []
+    /// The topic is restored without a recovery point, and ``ends`` are the ends of its archive.
+    package var isWhole = false
 
     /// The offsets are written in base 36, so that thousands fit into a setting.
     private static let radix = 36
@@ -35,6 +38,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
             switch option.prefix(while: { $0 != "=" }) {
             case "read-only" where value.isEmpty: isReadOnly = true
             case "skip-gaps" where value.isEmpty: skipsGaps = true
+            case "whole" where value.isEmpty: isWhole = true
             case "name" where !value.isEmpty && value != "." && value != ".." && Self.isPlain(value, besides: "-_."):
                 topicName = String(value)
             case "ends":
@@ -63,6 +67,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
         if let topicName { parts.append("name=\(topicName)") }
         if isReadOnly { parts.append("read-only") }
         if skipsGaps { parts.append("skip-gaps") }
+        if isWhole { parts.append("whole") }
         if !ends.isEmpty { parts.append("ends=" + ends.map { $0.map { String($0, radix: Self.radix) } ?? "" }.joined(separator: ",")) }
         return parts.joined(separator: ":")
     }

@@ -93,7 +93,8 @@ final class RecoveryPointTaker: CoreService {
     }
 
     private func begin(_ duty: Duty, _ store: OwnedArchive, flush: Int, at began: Instant) {
-        if flush > duty.flushes.begun { (duty.flushes.begun, duty.failures) = (flush, 0) }
+        // A flush writes the point even if nothing has changed, because the object may have been lost.
+        if flush > duty.flushes.begun { (duty.flushes.begun, duty.failures, duty.published) = (flush, 0, nil) }
         duty.attempt = RecoveryAttempt(random.next(), after: duty.published, context, store: store) { [weak self, weak duty] point in
             guard let self, let duty, let attempt = duty.attempt.take() else { return }
             if let point {

@@ -14,6 +14,8 @@ struct ClusterStateRestore {
     let client: KafkaClient
     let isDryRun: Bool
 
+    /// A failure to restore the ACLs begins with this.
+    static let rulesLabel = "ACLs"
     /// ACLs that are created with one request.
     private static let rulesPerRequestMax = 1000
     /// Kafka's resource type for a group's settings.
@@ -36,7 +38,7 @@ struct ClusterStateRestore {
         await restore("groups with settings", !manifest.groups.isEmpty) { try await restoreGroupSettings() }
         await restore("SCRAM credentials", !manifest.credentials.isEmpty) { try await restoreCredentials() }
         await restore("quotas", !manifest.quotas.isEmpty) { try await restoreQuotas() }
-        await restore("ACLs", !manifest.rules.isEmpty) { try await restoreRules() }
+        await restore(Self.rulesLabel, !manifest.rules.isEmpty) { try await restoreRules() }
         return failures
     }
 

@@ -66,12 +66,20 @@ struct RestoreArchive: AsyncParsableCommand {
     private func restore(from store: S3Store, to target: RestoreTarget) async throws -> [String] {
         var inventory = try ArchiveInventory.existing(in: store)
         try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
+        let lacksManifest = inventory.lacksManifest
         var plan = try await plan(inventory, store, target)
         // The cluster rejects what it cannot create before the archive changes hands.
         try await create(plan, in: target, validateOnly: true)
         if readOnly {
             Console.line("read-only: the archive keeps its owner, and the restored topics never change it")
         } else if inventory.owner?.clusterID != target.clusterID, target.knowsOwners, plan.contains(where: \.usesArchive) {
+            let ids = Set(target.topics.values)
+            let hadTopics = inventory.entries.contains { $0.topic.isArchived && ids.contains($0.topic.id) }
+            if let owner = inventory.owner, hadTopics || plan.contains(where: { $0.usesArchive && $0.state == .present }) {
+                throw ArchiveProblem(
+                    "this cluster has lost the archive to cluster \(owner.clusterID), and its outdated topics would overwrite it: "
+                        + "check --bootstrap, or restore into a new cluster")
+            }
             let former = inventory.owner.map { " from cluster \($0.clusterID), which can then no longer write to it" } ?? ""
             Console.line("cluster \(target.clusterID) \(dryRun ? "would take" : "takes") over the archive\(former)")
             if !dryRun {
@@ -86,11 +94,16 @@ struct RestoreArchive: AsyncParsableCommand {
 
         var failures: [String] = []
         // Settings and ACLs come first, so that they apply to the topics from their first moment.
-        if topics.isEmpty, let manifest = try inventory.manifest(before: target.clusterID, in: store) {
+        let isRehearsalInOwner = readOnly && inventory.owner?.clusterID == target.clusterID
+        if topics.isEmpty, !isRehearsalInOwner, let manifest = try inventory.manifest(before: target.clusterID, in: store) {
             let own = Set(target.topics.keys).subtracting(plan.filter { $0.state != .conflict && !$0.isCopy }.map(\.name))
             failures += await ClusterStateRestore(manifest: manifest, client: target.client, isDryRun: dryRun).run(
                 hasOwnTopics: !own.isEmpty)
+            if failures.contains(where: { $0.hasPrefix(ClusterStateRestore.rulesLabel) }) {
+                return failures + ["no topic was restored, because its ACLs would be missing: name the topics to restore them anyway"]
+            }
         }
+        if lacksManifest { failures.append("the cluster's manifest is lost, so only the topics that the store lists were found") }
         try await create(plan, in: target, validateOnly: dryRun, explains: true)
         var readable: [PlannedTopic] = []
         var extents: [TopicPartition: Range<Int64>] = [:]
@@ -101,6 +114,12 @@ struct RestoreArchive: AsyncParsableCommand {
                 if !dryRun, topic.usesArchive { extents.merge(try await target.awaitRecords(of: topic)) { $1 } }
                 Console.line("\(progress) \(topic.outcome(isDryRun: dryRun))")
                 readable.append(topic)
+                if topic.state == .new, !topic.restore.entry.isUndescribed, topic.restore.point == nil,
+                    let lost = topic.restore.parts.first(where: { !$0.history.hasManifest && $0.history.objects.isEmpty })
+                {
+                    failures.append(
+                        "\(topic.name.plain()): the archive has nothing of partition \(lost.history.place.partition), so it is empty")
+                }
             } catch {
                 Console.line("\(progress) not restored")
                 failures.append("\(topic.name.plain()): \(error)")
@@ -124,12 +143,13 @@ struct RestoreArchive: AsyncParsableCommand {
         if entries.isEmpty { throw ArchiveProblem("the archive at \(store.address) has no topics") }
         var options = TopicRestore.Options(target: target.clusterID)
         (options.isLatest, options.isReadOnly, options.skipsGaps) = (latest, readOnly, skipGaps)
+        options.passesEnds = target.takesOriginOptions
         var plan: [PlannedTopic] = []
         for restore in try TopicRestore.plan(entries, of: inventory, options, in: store) {
             let (source, name) = (restore.entry.topic, newName ?? restore.entry.topic.name)
             plan.append(
                 PlannedTopic(
-                    restore: restore, name: name, state: try await target.state(of: name, restoredFrom: source, readOnly: readOnly),
+                    restore: restore, name: name, state: try await target.state(of: name, for: restore),
                     isCopy: source.clusterID == target.clusterID && (readOnly || !source.isRestored)))
         }
         let gaps = plan.filter { $0.state == .new }.flatMap(\.gaps)
@@ -182,7 +202,8 @@ struct PlannedTopic {
     var isCopy: Bool
 
     static let conflict =
-        "the cluster has a different topic with that name: stop its clients and delete it, or restore this topic with --as"
+        "the cluster has a different topic with that name, or this one restored to another point. "
+        + "Repeat the earlier run's options, restore it with --as, or stop the clients of a different topic and delete it"
 
     var usesArchive: Bool { state != .conflict && restore.entry.topic.isArchived }
 

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import ClusterTools
+import Environment
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -15,6 +16,8 @@ struct RestoreTarget {
     let topics: [String: String]
     /// False while a node runs release 0.2.0 or earlier.
     let knowsOwners: Bool
+    /// Whether the cluster's feature level allows options in `archive.origin`.
+    let takesOriginOptions: Bool
     private let nodes: [Int32]
     private let replicationFactor: Int16?
 
@@ -24,6 +27,12 @@ struct RestoreTarget {
     init(_ client: KafkaClient, replicationFactor: Int16?) async throws {
         let (view, accounts) = (try await client.cluster(topics: nil), try await client.accounts())
         guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
+        var level = 0
+        if let node = accounts.first?.node {
+            let facts = try await client.nodeFacts(node)
+            level = Int(facts["cluster.feature.level"] ?? "") ?? 0
+        }
+        takesOriginOptions = level >= Int(FeatureLevel.archiveManifest.rawValue)
         (self.client, self.clusterID, self.replicationFactor) = (client, clusterID, replicationFactor)
         topics = Dictionary(view.topics.filter { !$0.isInternal }.map { ($0.name, "\($0.id)") }) { first, _ in first }
         nodes = accounts.map(\.node)
@@ -56,13 +65,19 @@ struct RestoreTarget {
         }
     }
 
-    func state(of name: String, restoredFrom source: ClusterManifest.Topic, readOnly: Bool) async throws -> PlannedTopic.State {
+    func state(of name: String, for restore: TopicRestore) async throws -> PlannedTopic.State {
+        let (source, key) = (restore.entry.topic, TopicConfigs.archiveOrigin.name)
         guard let id = topics[name] else { return .new }
         guard source.isArchived, id != source.id else { return .present }
-        let origin = try await client.topicConfigs(name).first { $0.name == TopicConfigs.archiveOrigin.name }?.value.flatMap {
-            ArchiveOrigin($0)
-        }
-        return origin?.topicID == source.id && origin?.isReadOnly == readOnly ? .present : .conflict
+        let configs = try await client.topicConfigs(name)
+        let text: String? = configs.first { $0.name == key }?.value
+        guard let has = ArchiveOrigin(text ?? ""), let wanted = ArchiveOrigin(restore.configs(asTopic: name)[key] ?? ""),
+            has.topicID == wanted.topicID, has.isReadOnly == wanted.isReadOnly
+        else { return .conflict }
+        // The offsets of this run must belong to the same point as the topic's records. A running owner renews its point.
+        let hasPoint = !has.isWhole && !has.ends.isEmpty
+        let isSamePoint = hasPoint == (restore.point != nil) && (!hasPoint || !has.isReadOnly || has.ends == wanted.ends)
+        return isSamePoint ? .present : .conflict
     }
 
     /// The values that a new topic gets for the settings that it does not set.

@@ -36,7 +36,8 @@ struct VerifyArchive: AsyncParsableCommand {
             let inventory = try ArchiveInventory.existing(in: store)
             if inventory.manifest == nil { Console.line("the archive has no manifest, so only the objects that the store lists are read") }
             let entries = topics.isEmpty ? inventory.entries.filter { $0.standing == .current } : try inventory.select(topics)
-            var problems = 0
+            if inventory.manifest != nil, inventory.points.isEmpty { Console.line("the archive has no recovery point") }
+            var problems = inventory.lacksManifest ? 1 : 0
             for entry in entries {
                 guard entry.topic.isArchived else {
                     if !topics.isEmpty { throw ArchiveProblem("\(entry.topic.name) does not use tiered storage") }
@@ -88,8 +89,8 @@ struct VerifyArchive: AsyncParsableCommand {
             lost.formIntersection(named)
         }
         problems += history.missingOffsets(of: lost, recoveryEnd: recoveryEnd).map { history.describe(missing: $0, of: entry) }
-        // A recovery point is published only when its partitions have manifests.
-        if !history.hasManifest, recoveryEnd != nil {
+        // A recovery point is published only when its partitions have manifests. An empty partition has one too.
+        if !history.hasManifest, recoveryEnd != nil || history.objects.isEmpty && !entry.isUndescribed {
             problems.append("\(entry.topic.name.plain())-\(place.partition): its manifest is missing from the archive")
         }
         return problems
