@@ -1,6 +1,7 @@
 """The S3 client against real stores, behind a proxy and with every source of credentials, and reads of many archived objects."""
 
 import base64
+import contextlib
 import http.server
 import json
 import os
@@ -49,6 +50,33 @@ def serve() -> Iterator[Callable[[Handle], str]]:
         server.server_close()
 
 
+class Proxy:
+    """Tunnels every CONNECT request to one store."""
+
+    def __init__(self, store: RealStore) -> None:
+        self.port = store.port
+        self.tunnels: set[tuple[str, str]] = set()
+        """The target and the authorization of each request."""
+        self.downloads: list[int] = []
+        """The sizes of the pieces that the store has sent."""
+
+    def handler(self) -> Handle:
+        return lambda request: self._tunnel(request)
+
+    def _tunnel(self, request: http.server.BaseHTTPRequestHandler) -> None:
+        self.tunnels.add((request.path, request.headers["Proxy-Authorization"]))
+        with socket.create_connection(("127.0.0.1", self.port)) as store, contextlib.suppress(ConnectionError):
+            request.send_response(200)
+            request.end_headers()
+            other = {store: request.connection, request.connection: store}
+            for end in other:
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while data := (source := select.select(list(other), [], [])[0][0]).recv(1 << 18):
+                if source is store:
+                    self.downloads.append(len(data))
+                other[source].sendall(data)
+
+
 def archive_only(node: Node, topic: str, values: list[bytes], partitions: int = 1) -> None:
     """Writes the values to each partition, one batch each, and waits until the node has deleted its own copies."""
     settings = ["remote.storage.enable=true", "local.retention.ms=1", "segment.ms=200"]
@@ -93,22 +121,9 @@ def read_all(consumer: Consumer, count: int, pause: float = 0) -> dict[int, list
 def test_a_real_store_is_used_through_a_proxy_with_encryption_and_foreign_names(
     real_store: RealStore, new_node: NewNode, serve: Callable[[Handle], str]
 ) -> None:
-    tunnels: list[tuple[str, str]] = []
-
-    def tunnel(request: http.server.BaseHTTPRequestHandler) -> None:
-        tunnels.append((request.path, request.headers["Proxy-Authorization"]))
-        with socket.create_connection(("127.0.0.1", real_store.port)) as store:
-            request.send_response(200)
-            request.end_headers()
-            other = {store: request.connection, request.connection: store}
-            try:
-                while data := (source := select.select(list(other), [], [])[0][0]).recv(1 << 16):
-                    other[source].sendall(data)
-            except ConnectionError:
-                return
-
+    proxy = Proxy(real_store)
     bucket = s3.client(real_store.endpoint)
-    config = {**QUICK, "archive.proxy": serve(tunnel).replace("//", "//me:hush@"), "archive.encryption": "AES256"}
+    config = {**QUICK, "archive.proxy": serve(proxy.handler()).replace("//", "//me:hush@"), "archive.encryption": "AES256"}
     name = "records"
     if isinstance(real_store, Minio):
         # Object Lock rejects uploads without a checksum.
@@ -123,7 +138,7 @@ def test_a_real_store_is_used_through_a_proxy_with_encryption_and_foreign_names(
     archive_only(node, "t", values)
     assert read_all(reader(node, "t", start=45), 55) == {0: values[45:]}
     assert read_all(reader(node, "t"), 100) == {0: values}
-    assert set(tunnels) == {(f"127.0.0.1:{real_store.port}", "Basic " + base64.b64encode(b"me:hush").decode())}
+    assert proxy.tunnels == {(f"127.0.0.1:{real_store.port}", "Basic " + base64.b64encode(b"me:hush").decode())}
     assert "hush" not in node.log.read_text()
     key = next(entry["Key"] for entry in bucket.list_objects_v2(Bucket=name, Prefix="test/topics/")["Contents"] if entry["Key"].endswith(".log"))
     assert bucket.head_object(Bucket=name, Key=key)["ServerSideEncryption"] == config["archive.encryption"]
@@ -148,15 +163,18 @@ def test_reading_many_objects_keeps_no_file_open(store: FaultyStore, new_node: N
     until("the copies are closed", lambda: open_copies() == 0)
 
 
-def test_a_slow_consumer_of_many_partitions_downloads_each_byte_about_once(store: FaultyStore, new_node: NewNode) -> None:
-    partitions, values = 100, [os.urandom(4000) for _ in range(48)]
-    limits = {"object-bytes-max": "200000", "delay-max-ms": "3000", "copies-bytes-max": "12MiB"}
-    node = archiving_node(new_node, store.endpoint, QUICK | {"cores": "1"} | {f"limits.archive.{key}": value for key, value in limits.items()})
+def test_a_slow_consumer_of_many_partitions_downloads_each_byte_about_once(
+    minio: RealStore, new_node: NewNode, serve: Callable[[Handle], str]
+) -> None:
+    partitions, values, proxy = 100, [os.urandom(16000) for _ in range(16)], Proxy(minio)
+    limits = {"object-bytes-max": "260000", "delay-max-ms": "3000", "copies-bytes-max": "16MiB"}
+    config = {"cores": "1", "archive.proxy": serve(proxy.handler())} | {f"limits.archive.{key}": value for key, value in limits.items()}
+    node = archiving_node(new_node, minio.endpoint, QUICK | config)
     archive_only(node, "wide", values, partitions)
-    before = store.downloaded
-    read = read_all(reader(node, "wide", partitions, fetch_bytes=16384), partitions * len(values), pause=0.02)
+    proxy.downloads.clear()
+    read = read_all(reader(node, "wide", partitions, fetch_bytes=16384), partitions * len(values), pause=0.5)
     assert read == {partition: values for partition in range(partitions)}
-    assert 1 <= (store.downloaded - before) / (partitions * sum(map(len, values))) <= 1.3
+    assert 1 <= sum(proxy.downloads) / (partitions * sum(map(len, values))) <= 1.3
 
 
 def test_a_consumer_gets_an_error_for_a_missing_object(store: FaultyStore, new_node: NewNode) -> None:

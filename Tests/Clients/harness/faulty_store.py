@@ -52,8 +52,6 @@ class FaultyStore:
         """If-None-Match is "known", "ignored" or "refused"."""
         self.key: str | None = None
         """If set, requests with any other access key get ExpiredToken."""
-        self.downloaded = 0
-        """Bytes of objects with records that were sent."""
         self.awake = threading.Event()
         """While it is not set, requests hang."""
         self.awake.set()
@@ -87,8 +85,6 @@ class FaultyStore:
             if self.key and f"Credential={self.key}/" not in request.headers["Authorization"]:
                 fault = "ExpiredToken"
             status, content = self._answer(request, sent, fault)
-            if request.command == "GET" and request.path.endswith(".log"):
-                self.downloaded += len(content)
         request.close_connection = fault in ("hangs up", "loses its answer", "breaks off")
         if fault in ("hangs up", "loses its answer"):
             return
