@@ -126,8 +126,13 @@ package final class S3Store: ObjectStore {
 
     package func read(_ name: String, range: Range<Int>) throws(ObjectStoreError) -> ByteBuffer {
         let response = try get(name, range: "\(range.lowerBound)-\(range.upperBound - 1)")
-        if response.status == 206 { return response.content }
-        return ByteBuffer(response.content.readableBytesView.dropFirst(range.lowerBound).prefix(range.count))
+        guard response.status == 206 else {
+            return ByteBuffer(response.content.readableBytesView.dropFirst(range.lowerBound).prefix(range.count))
+        }
+        guard response.headers.first(name: "content-range")?.hasPrefix("bytes \(range.lowerBound)-") != false else {
+            throw .unavailable("it returned another range of \(name) than was requested")
+        }
+        return response.content
     }
 
     package func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer {

@@ -32,8 +32,9 @@ struct StoreResponse {
         switch status {
         case 412: return .exists
         case 404 where code == "NoSuchBucket": return .refused("there is no bucket \(address.bucket)")
-        // A web server's 404 says nothing about the object.
-        case 404: return isWebPage ? .refused(webPageText) : .notFound
+        case 404 where code == "NoSuchKey": return .notFound
+        // The 404 of a web server, or of a proxy without a route, says nothing about the object.
+        case 404: return .unavailable(isWebPage ? webPageText : errorText)
         // 409: another client is creating the same object.
         case 408, 409, 425, 429, 500...: return .unavailable(errorText)
         case 400 where ["RequestTimeout", "IncompleteBody", "BadDigest"].contains(code): return .unavailable(errorText)

@@ -24,6 +24,7 @@ from harness.node import Node, binary
 from harness.ports import free_port
 from harness.store import Minio, RealStore
 from harness.waiting import DEADLINE, until
+from harness.wire import Wire
 from test_archive import QUICK, archiving_node, wait_until_archived
 
 pytestmark = pytest.mark.sleeps(seconds=80)
@@ -98,14 +99,13 @@ def archive_only(node: Node, topic: str, values: list[bytes], partitions: int = 
     until("the node deletes archived records", lambda: not is_local(), pause=0.3)
 
 
-def reader(node: Node, topic: str, partitions: int = 1, start: int = 0, fetch_bytes: int = 1 << 20) -> Consumer:
-    settings = {"max.partition.fetch.bytes": fetch_bytes, "queued.max.messages.kbytes": 1024, "fetch.queue.backoff.ms": 20}
-    consumer = Consumer({"bootstrap.servers": node.address, "group.id": "reader", "enable.auto.commit": False, **settings})
-    consumer.assign([TopicPartition(topic, partition, start) for partition in range(partitions)])
+def reader(node: Node, topic: str, start: int = 0) -> Consumer:
+    consumer = Consumer({"bootstrap.servers": node.address, "group.id": "reader", "enable.auto.commit": False})
+    consumer.assign([TopicPartition(topic, 0, start)])
     return consumer
 
 
-def read_all(consumer: Consumer, count: int, pause: float = 0) -> dict[int, list[bytes]]:
+def read_all(consumer: Consumer, count: int) -> dict[int, list[bytes]]:
     values: dict[int, list[bytes]] = {}
     end = time.monotonic() + DEADLINE
     while (left := count - sum(map(len, values.values()))) > 0:
@@ -113,7 +113,6 @@ def read_all(consumer: Consumer, count: int, pause: float = 0) -> dict[int, list
         for message in consumer.consume(min(left, 100), 0.2):
             assert not message.error(), message.error()
             values.setdefault(message.partition(), []).append(message.value())
-        time.sleep(pause)
     consumer.close()
     return values
 
@@ -166,14 +165,18 @@ def test_reading_many_objects_keeps_no_file_open(store: FaultyStore, new_node: N
 def test_a_slow_consumer_of_many_partitions_downloads_each_byte_about_once(
     minio: RealStore, new_node: NewNode, serve: Callable[[Handle], str]
 ) -> None:
-    partitions, values, proxy = 100, [os.urandom(16000) for _ in range(16)], Proxy(minio)
+    partitions, values, proxy = 100, [os.urandom(32000) for _ in range(8)], Proxy(minio)
     limits = {"object-bytes-max": "260000", "delay-max-ms": "3000", "copies-bytes-max": "16MiB"}
     config = {"cores": "1", "archive.proxy": serve(proxy.handler())} | {f"limits.archive.{key}": value for key, value in limits.items()}
     node = archiving_node(new_node, minio.endpoint, QUICK | config)
     archive_only(node, "wide", values, partitions)
     proxy.downloads.clear()
-    read = read_all(reader(node, "wide", partitions, fetch_bytes=16384), partitions * len(values), pause=0.5)
-    assert read == {partition: values for partition in range(partitions)}
+    # One record of each partition in turn, which is how a consumer reads if it is slower than the store.
+    with Wire(node.host, node.port) as wire:
+        for offset, value in enumerate(values):
+            for partition in range(partitions):
+                error, _, batch = wire.fetch("wide", partition, offset, max_bytes=32768, max_wait_ms=0)
+                assert error == 0 and value in batch, (partition, offset, error)
     assert 1 <= sum(proxy.downloads) / (partitions * sum(map(len, values))) <= 1.3
 
 

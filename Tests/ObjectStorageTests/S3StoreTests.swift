@@ -70,6 +70,8 @@ struct S3StoreTests {
 
     @Test func aRangeIsReturnedWhateverItHoldsAndEvenIfTheStoreIgnoresIt() throws {
         #expect(String(buffer: try ScriptedStore { _, _ in StoreResponse(206, "<html>") }.open().read("a", range: 3..<9)) == "<html>")
+        let shifted = try ScriptedStore { _, _ in StoreResponse(206, "ab", ["Content-Range": "bytes 0-1/6"]) }.open()
+        #expect(throws: ObjectStoreError.self) { try shifted.read("a", range: 2..<4) }
         let whole = try ScriptedStore { _, _ in StoreResponse(200, "abcdef") }.open()
         #expect(try String(buffer: whole.read("a", range: 2..<4)) == "cd" && String(buffer: whole.readEnd("a", bytes: 2)) == "ef")
         #expect(try ScriptedStore { _, _ in StoreResponse(416) }.open().read("a", range: 9..<10).readableBytes == 0)

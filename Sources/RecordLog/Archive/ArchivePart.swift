@@ -43,6 +43,10 @@ package struct ArchivePart: Sendable {
     package init(
         at offset: Int64, bytes: Int, of segment: ArchivedSegment, after known: Boundary, named name: String, in store: any ObjectStore
     ) throws {
+        // Any other boundary comes from an earlier part, for which the footer was checked.
+        if known.position == 0, try ArchiveLabel.read(name, withBytesBefore: 0, in: store).label.segment != segment {
+            throw ArchiveObjectError("\(name) is not the segment that was archived")
+        }
         var scan = PartScan(segment: segment, name: name, store: store, first: known.position, next: known)
         // Estimate the distance to the offset, so that one request usually suffices.
         let share = Double(offset - known.offset) / Double(max(1, segment.endOffset - known.offset))

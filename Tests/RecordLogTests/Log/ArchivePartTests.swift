@@ -5,7 +5,7 @@ import Simulator
 import Synchronization
 import Testing
 
-/// Holds one object, and counts the bytes that are read from it.
+/// Holds one object, and counts the bytes of the ranges that are read from it.
 private final class OneObject: ObjectStore {
     let content: ByteBuffer
     let downloaded = Mutex(0)
@@ -19,7 +19,7 @@ private final class OneObject: ObjectStore {
     }
 
     func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { throw .refused("only ranges") }
-    func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { throw .refused("only ranges") }
+    func readEnd(_ name: String, bytes: Int) -> ByteBuffer { ByteBuffer(content.readableBytesView.suffix(bytes)) }
     func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { throw .refused("read-only") }
     func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { throw .refused("read-only") }
     func remove(_ name: String) throws(ObjectStoreError) { throw .refused("read-only") }
@@ -69,6 +69,14 @@ struct ArchivePartTests {
             let (copy, records) = try download(
                 object, at: offset, bytes: 1, after: .init(offset: 0, position: 0), from: OneObject(object.content))
             #expect(copy.offsets.contains(offset) && records == [batches[Int(offset + 1) / 2]].bytes)
+        }
+    }
+
+    @Test func anotherObjectOfTheSameNameIsRejected() throws {
+        var random = SeededRandom(seed: 3)
+        let (archived, other) = (try makeObject(&random).0, try makeObject(&random).0)
+        #expect(throws: ArchiveObjectError.self) {
+            try download(archived, at: 0, bytes: 1, after: .init(offset: 0, position: 0), from: OneObject(other.content))
         }
     }
 

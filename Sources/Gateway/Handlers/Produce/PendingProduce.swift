@@ -226,7 +226,7 @@ final class PendingProduce {
     }
 
     private func settle(_ topic: Int, _ partition: Int, _ code: ErrorCode) {
-        response.responses[topic].partitionResponses[partition].errorCode = code
+        response.responses[topic].partitionResponses[partition].errorCode = code.known(to: request)
     }
 
     private func settle(_ topic: Int, _ partition: Int, _ error: RecordsError) {
