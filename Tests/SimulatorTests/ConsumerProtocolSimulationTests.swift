@@ -6,9 +6,10 @@ import Testing
 
 /// Groups of the consumer protocol (KIP-848) with few other clients, so that many seeds are cheap.
 @Suite struct ConsumerProtocolSimulationTests {
-    private static var seeds: [UInt64] {
-        ProcessInfo.processInfo.environment["MARTLET_SEEDS"] == nil ? Array(1...12) : SimulationTests.seeds
-    }
+    static let marks: Set<Coverage> = [
+        .partitionHandedOver, .heldHeartbeatAssigned, .assignmentResponseLost, .memberOutlivedCoordinator, .stalledMemberRemoved,
+        .staticMemberReturned, .matchedTopicAssigned, .staleEpochRejected, .groupUpgraded, .groupDowngraded,
+    ]
 
     private static let mutants: [(Mutant, String)] = [
         (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "an epoch is reused"),
@@ -16,22 +17,30 @@ import Testing
         (.staleAssignmentInstalled, "does not fit the group"), (.newTopicUnmatched, "does not converge: matched-"),
     ]
 
-    private func run(seed: UInt64, mutant: Mutant? = nil, adjust: (inout Profile) -> Void) -> SimulationFailure? {
+    private func run(
+        seed: UInt64, mutant: Mutant? = nil, adjust: (inout Profile) -> Void
+    ) -> (failure: SimulationFailure?, reached: Set<Coverage>) {
         var trace = Trace()
         if ProcessInfo.processInfo.environment["MARTLET_TRACE"] != nil { trace = Trace { print($0) } }
         let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace, adjust: adjust)
         defer { world.end() }
         do throws(SimulationFailure) {
             try world.live()
-            return nil
+            return (nil, Set(world.coverage.keys))
         } catch {
-            return error
+            return (error, [])
         }
     }
 
-    @Test(arguments: seeds)
-    func membersKeepSingleOwnershipThroughFaults(seed: UInt64) {
-        let failure = run(seed: seed) { profile in
+    /// Seeds 1 to 24, or `MARTLET_SEEDS=A..B`.
+    @Test func membersKeepSingleOwnershipThroughFaults() {
+        let isChosen = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] != nil
+        let reached = (isChosen ? SimulationTests.seeds : Array(1...24)).flatMap { check(seed: $0) }
+        if !isChosen { #expect(Self.marks.subtracting(reached).isEmpty) }
+    }
+
+    private func check(seed: UInt64) -> Set<Coverage> {
+        let (failure, reached) = run(seed: seed) { profile in
             profile.resize(to: 3)
             (profile.producers, profile.consumers, profile.wireClients, profile.producePause) = (1, 0, 0, .milliseconds(500))
             (profile.traffic, profile.edgeCases, profile.hasBitRot) = (.none, [], false)
@@ -42,15 +51,17 @@ import Testing
             profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed * 8)
         }
         #expect(failure == nil, "MARTLET_TRACE=1 MARTLET_SEEDS=\(seed) scripts/test-module Simulator --filter ThroughFaults")
+        return reached
     }
 
     /// The same run must pass without the mutant, so the failure is no false alarm.
     @Test(arguments: mutants)
     func theIntendedCheckCatchesTheMutant(mutant: Mutant, words: String) {
         for seed in UInt64(1)...15 {
-            let failure = run(seed: seed, mutant: mutant) { Simulation.weather(for: mutant, &$0) }
+            let failure = run(seed: seed, mutant: mutant) { Simulation.weather(for: mutant, &$0) }.failure
             guard let failure, failure.kind == .safety, failure.description.contains(words) else { continue }
-            #expect(run(seed: seed) { Simulation.weather(for: mutant, &$0) } == nil)
+            let healthy = run(seed: seed) { Simulation.weather(for: mutant, &$0) }.failure
+            #expect(healthy == nil)
             return print("\(mutant) is caught by seed \(seed): \(failure)")
         }
         Issue.record("\(mutant) survived: martlet simulate --mutant \(mutant) --seeds 1..15")

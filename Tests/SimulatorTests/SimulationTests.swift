@@ -38,7 +38,9 @@ import Testing
             .restoreCut,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
-        let missing = Coverage.allCases.filter { !rare.contains($0) && !reached.contains($0) }
+        // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.
+        let elsewhere = rare.union(ConsumerProtocolSimulationTests.marks)
+        let missing = Coverage.allCases.filter { !elsewhere.contains($0) && !reached.contains($0) }
         #expect(missing.isEmpty)
     }
 

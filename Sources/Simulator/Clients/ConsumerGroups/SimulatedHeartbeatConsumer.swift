@@ -234,7 +234,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
     }
 
     private func noteCoverage(of assigned: Set<ConsumedPartition>, waited: Int64, _ world: SimulatedWorld) {
-        if waited > 100_000_000, world.isCalm { world.saw(.heldHeartbeatAssigned) }
+        let isFast = world.isCalm || max(world.profile.delayMax, world.profile.syncMax) <= .milliseconds(3)
+        if waited > 50_000_000, isFast { world.saw(.heldHeartbeatAssigned) }
         let initial = Set(process.history.offsets.places.map(\.topicID))
         if assigned.contains(where: { !initial.contains($0.topic) }) { world.saw(.matchedTopicAssigned) }
     }
