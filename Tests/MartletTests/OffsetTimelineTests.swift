@@ -31,6 +31,13 @@ struct OffsetTimelineTests {
         let timeline = timeline(entries, now: entry(.current, at: 900, 3, since: 600))
         #expect(timeline.offsets(committedBy: 160).isEmpty)
         #expect(timeline.offsets(committedBy: 600) == [place: 3])
+        #expect(timeline.topicsDeleted(after: entries[1]) == ["t"])
+    }
+
+    @Test func anOffsetThatWasDeletedByThenIsNotRestored() {
+        let timeline = timeline([entry(.offsetsDeleted, at: 200, 10, since: 100)], now: entry(.current, at: 900, nil))
+        #expect(timeline.offsets(committedBy: 199) == [place: 10])
+        #expect(timeline.offsets(committedBy: 200).isEmpty)
     }
 
     @Test func theDefaultUndoSkipsSamplesConsumersAndDeletedTopics() {

@@ -32,8 +32,9 @@ package struct OffsetRewind {
         let starts = try await client.offsets(of: .earliest, in: rows.map(\.place))
         let ends = try await client.offsets(of: .latest, in: rows.map(\.place))
         let committed = timeline.current.offsets
+        let deleted = timeline.topicsDeleted(after: entry)
         for row in rows {
-            guard let start = starts[row.place], let end = ends[row.place] else {
+            guard !deleted.contains(row.topic), let start = starts[row.place], let end = ends[row.place] else {
                 missing.append(row.place)
                 continue
             }

@@ -106,18 +106,24 @@ package struct OffsetTimeline: Sendable {
     /// The entry that `undo-reset` undoes by default. The offsets of a deleted topic are of no use, and a consumer's start is no mistake.
     package var lastUndoable: Entry? { entries.last { [.reset, .offsetsDeleted, .groupDeleted, .expired].contains($0.kind) } }
 
-    /// For each partition, the last known offset that was committed at or before `time`, even if it was deleted since.
+    /// For each partition, the last known offset that was committed at or before `time`, unless it was deleted by then.
     package func offsets(committedBy time: Int64) -> [TopicPartition: Int64] {
         var offsets: [TopicPartition: Int64] = [:]
         for entry in entries + [current] {
             for row in entry.partitions {
                 if let committed = row.committed, let at = row.committedAtMs, at <= time { offsets[row.place] = committed }
-                if let new = row.new, entry.atMs <= time { offsets[row.place] = new }
+                if entry.kind.isEvent, entry.atMs <= time { offsets[row.place] = row.new }
                 // A later topic of the same name has other records.
                 if entry.kind == .topicDeleted { offsets[row.place] = nil }
             }
         }
         return offsets
+    }
+
+    /// The topics that were deleted after an entry. Its offsets do not apply to a new topic of the same name.
+    func topicsDeleted(after entry: Entry) -> Set<String> {
+        let later = entries.drop(while: { $0.id != entry.id }).dropFirst().filter { $0.kind == .topicDeleted }
+        return Set(later.flatMap(\.partitions).map(\.topic))
     }
 
     package static func text(of time: Int64) -> String {
@@ -177,7 +183,8 @@ extension OffsetTimeline {
     /// Why the history may have nothing.
     package var limitWords: String {
         guard retentionMs > 0 else { return "the history is turned off (offsets.history.retention.minutes)" }
-        return "the history covers at most \(retentionMs / 60_000) minutes (offsets.history.retention.minutes)"
+        return "the history covers at most \(retentionMs / 60_000) minutes (offsets.history.retention.minutes), "
+            + "and less while the coordinator is short of memory"
     }
 }
 

@@ -211,7 +211,8 @@ struct OffsetHistoryTests {
         let (before, count) = (memory.spareBytes, (limit / 2 - (memory.bytes - memory.spareBytes)) / OffsetTable.offsetBytes - 1)
         try host.reset(Array(repeating: 100, count: count), of: "a", connection: 1)
         try host.advance(.seconds(900))
-        #expect(memory.spareBytes < before / 8)
+        #expect(memory.spareBytes < before / 3)
+        #expect(try !host.events("b").isEmpty)
         host.expectConsistentHistory()
     }
 

@@ -119,7 +119,9 @@ final class OffsetHistoryRecorder {
         let moves = partitions.filter { seen.insert($0).inserted }.map {
             HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition])
         }
-        guard !kind.hasClient, let last = history(of: group).events.last, last.kind == kind,
+        // A topic's deletion must follow all samples that have its offsets. An expiry stays one event even if a sample falls into it.
+        let previous = kind == .expired ? history(of: group).events.last : history(of: group).entries.last
+        guard !kind.hasClient, let last = previous, last.kind == kind,
             decision.wallTime.milliseconds <= last.time.milliseconds.saturatingAdd(Self.removalMilliseconds)
         else { return add(kind, moves, of: group, by: client, &decision) }
         guard !last.isIncomplete else { return }
@@ -199,7 +201,8 @@ final class OffsetHistoryRecorder {
             // Groups need the memory. Samples go first, and then events.
             let past = history(of: group)
             let samples = past.excessSamples(beyond: past.samples.count / 2, bytesMax: .max, at: now, interval: interval)
-            log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: past.events.count / 2, bytesMax: .max) : samples), of: group, &decision)
+            let eventBytes = max(table.isEmpty ? 0 : Self.eventBytesMin, past.events.footprint / 2)
+            log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: .max, bytesMax: eventBytes) : samples), of: group, &decision)
         }
         let cutoff = WallTime(milliseconds: now.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
         log(.dropped(ids: history(of: group).expiredEntries(before: cutoff, hasOffsets: !table.isEmpty)), of: group, &decision)

@@ -9,7 +9,7 @@ struct UndoReset: AsyncParsableCommand {
             Without --execute the command only shows what it would do. The group must have no members: stop its consumers first. \
             The command also brings back a deleted group and expired offsets, whichever tool or client caused the change.
 
-            Undoing is itself a reset, so a second `undo-reset` undoes the first. To go further back, take an id from `martlet groups \
+            Undoing is itself a reset, so a second `undo-reset` undoes its commit. To go further back, take an id from `martlet groups \
             history`.
 
             EXAMPLES
