@@ -164,7 +164,7 @@ import Testing
     @Test func aFailedRequestDoesNotRestartTheScan() throws {
         let store = FailingStore()
         try list((0..<1000).map { try archive([batch($0, by: 5, epoch: 1)], epoch: 1, in: store.base) }, from: 0, in: store.base)
-        var scan = try RestoreScan(place, RestoreScan.Rules(), in: store)
+        var scan = try RestoreScan(place, RestoreScan.Rules(objectsPerStep: 512), in: store)
         try scan.step(in: store)
         #expect(throws: ObjectStoreError.unavailable("503")) { try scan.step(in: store) }
         try scan.step(in: store)

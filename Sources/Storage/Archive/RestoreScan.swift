@@ -4,7 +4,7 @@ import NIOCore
 import RecordLog
 import Replication
 
-/// Rebuilds a partition's state from an earlier cluster's archive, a few hundred objects at a time. A step that fails loses only its own
+/// Rebuilds a partition's state from an earlier cluster's archive, in steps of many objects. A step that fails loses only its own
 /// work.
 ///
 /// It reads the footer of every object, and the records only of those with transactions.
@@ -17,6 +17,8 @@ struct RestoreScan: Sendable {
         var abortedMax = Int.max
         /// Bytes of whole objects that are downloaded at a time.
         var downloadBytesMax: Int64 = 64 << 20
+        /// A step ends with its slowest request, so small steps would spend much of their time waiting for retries.
+        var objectsPerStep = 2048
         var mutant: Mutant?
     }
 
@@ -32,7 +34,6 @@ struct RestoreScan: Sendable {
     /// The batches before the cut in the object that is cut. They go into the local log, so that the archive holds only whole objects.
     private var kept: [RecordBatch] = []
 
-    private static let objectsPerStep = 512
     /// An object up to this size is downloaded together with its footer.
     private static let smallBytesMax: Int64 = 32 << 10
 
@@ -54,7 +55,7 @@ struct RestoreScan: Sendable {
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `RecordsError`, ``StorageError``.
     mutating func step(in store: any ObjectStore) throws {
         let place = source.place
-        var found = try store.mapConcurrently(Array(rest.prefix(Self.objectsPerStep))) { try Self.readFooter($0, of: place, in: store) }[
+        var found = try store.mapConcurrently(Array(rest.prefix(rules.objectsPerStep))) { try Self.readFooter($0, of: place, in: store) }[
             ...]
         while !found.isEmpty, !isFinished {
             var bytes: Int64 = 0
