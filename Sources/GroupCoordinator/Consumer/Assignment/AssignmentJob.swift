@@ -120,15 +120,16 @@ package struct AssignmentJob: Equatable, Sendable {
         for (index, topic) in topics.enumerated() { (byName[topic.name], byID[topic.id]) = (Int32(index), Int32(index)) }
         var input = input
         var numbers: [TopicSubscription: Int] = [:]
-        let members = membership.members.inOrder.map(\.value)
+        let lists = subscribed.map { subscription, names in (subscription, names.compactMap { byName[$0.text] }.sorted()) }
+        for (subscription, list) in lists.sorted(by: { $0.1.lexicographicallyPrecedes($1.1) }) {
+            if list != input.subscriptions.last { input.subscriptions.append(list) }
+            numbers[subscription] = input.subscriptions.count - 1
+        }
+        // The order of the members does not affect the assignment, and sorting them would cost more than assigning.
+        let members = Array(membership.members.unordered)
         input.members.reserveCapacity(members.count)
         for member in members {
-            let subscription = member.info.subscription
-            let number = numbers[subscription] ?? input.subscriptions.count
-            if number == input.subscriptions.count {
-                numbers[subscription] = number
-                input.subscriptions.append((subscribed[subscription] ?? []).compactMap { byName[$0.text] }.sorted())
-            }
+            guard let number = numbers[member.info.subscription] else { violated("every member's subscription must be in the index") }
             let previous = member.target.compactMap { held in
                 byID[held.topic].map { AssignablePartition(topic: $0, partition: held.partition) }
             }
@@ -136,10 +137,11 @@ package struct AssignmentJob: Equatable, Sendable {
                 AssignmentInput.Member(
                     id: member.id, instanceID: member.info.instanceID, rack: member.info.rackID, subscription: number, previous: previous))
         }
-        return zip(members, assignor.assign(input)).compactMap { member, assigned in
+        let changes: [ConsumerChange.MemberTarget] = zip(members, assignor.assign(input)).compactMap { member, assigned in
             let partitions = assigned.map { GroupTopicPartition(topic: topics[Int($0.topic)].id, partition: $0.partition) }.sorted()
             return partitions == member.target ? nil : ConsumerChange.MemberTarget(member: member.id, partitions: partitions)
         }
+        return changes.sorted { Name($0.member) < Name($1.member) }
     }
 }
 
