@@ -22,6 +22,8 @@ final class PartitionState {
     var waiters = WaitList()
     var recentAppends = RecentAppends()
     var unarchived = UnarchivedTimes()
+    /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
+    var skipsArchivedUntil = Instant.origin
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Unowned, because the replica owns the partition.

@@ -87,6 +87,22 @@ import Testing
         #expect(requests.all.isEmpty)
     }
 
+    @Test func aSnapshotForAFollowerWithAFullDiskLeavesOutTheArchivedRecords() throws {
+        let cluster = try ScriptedCluster.archiving(nodes: 3)
+        try cluster.createPartition(on: [1, 2, 3], configs: ["local.retention.bytes": "-2"])
+        cluster.kill(3)
+        try cluster.run(for: .seconds(1))
+        try cluster.appendRecords(10)
+        try cluster.awaitManifest(end: 10)
+        try cluster.run(for: .seconds(30))
+        cluster.world.nodes[2].disk.fill(leaving: cluster.world.profile.limits.journal.freeBytesReserve / 2)
+        cluster.start(3)
+        try cluster.run(for: .seconds(25))
+        cluster.world.nodes[2].disk.faults.capacity = .max
+        try cluster.run(until: "the follower has caught up") { cluster.replica(on: 3)?.highWatermark == 10 }
+        #expect(cluster.replica(on: 3)?.inspector.localStart == 10 && cluster.replica(on: 3)?.logStart == 0)
+    }
+
     @Test func aFollowerWithAFullDiskDropsArchivedSegmentsAndCatchesUp() throws {
         let cluster = try ScriptedCluster.archiving(nodes: 3)
         try cluster.createPartition(on: [1, 2, 3], configs: ["local.retention.bytes": "-2", "segment.bytes": "200"])

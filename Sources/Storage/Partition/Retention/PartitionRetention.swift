@@ -122,9 +122,9 @@ package struct PartitionRetention {
     /// This is the one deletion that is not logged: a follower without space cannot receive the entry. It changes nothing that a client
     /// can read, because the follower serves these records from the archive.
     package func dropArchivedCopies(at now: WallTime) {
-        guard !partition.isLeading, partition.settings.archive != nil, let end = partition.image.archive.endOffset,
-            !partition.replica.isBusyWithSnapshot
-        else { return }
+        guard !partition.isLeading, partition.settings.archive != nil, !partition.replica.isBusyWithSnapshot else { return }
+        partition.skipsArchivedUntil = partition.environment.clock.now + .seconds(60)
+        guard let end = partition.image.archive.endOffset else { return }
         var everything = PartitionLog.Retention(time: nil, bytes: 0)
         everything.endMax = end
         if let start = log.retentionCandidate(at: now, everything) { log.advanceLogStart(to: start, epochStart: partition.logStart) }

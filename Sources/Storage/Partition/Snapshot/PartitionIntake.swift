@@ -47,6 +47,15 @@ final class PartitionIntake: SnapshotIntake {
         stage.advanceLogStart(to: snapshot.startOffset)
     }
 
+    /// The sender's log may not fit on a nearly full disk. The snapshot then begins where the archive ends, which frees the stage too.
+    private func skipArchivedRecords() {
+        guard partition.environment.clock.now < partition.skipsArchivedUntil, !isSaving, !partition.replica.isBusyWithSnapshot,
+            let end = snapshot.image.archive.endOffset, end > snapshot.startOffset, end <= snapshot.endOffset
+        else { return }
+        snapshot.startOffset = end
+        emptyStage()
+    }
+
     /// Resumes a snapshot that was saved before a restart; nil if the saved state is invalid or outdated.
     convenience init?(resuming opened: PartitionLog.Opened, of partition: PartitionState) {
         var bytes = opened.ownerState
@@ -68,6 +77,7 @@ final class PartitionIntake: SnapshotIntake {
 
     var needs: Range<Int64>? {
         skipDroppedRecords()
+        skipArchivedRecords()
         align()
         if partition.mutant == .snapshotSuffixLost, hasRecords { return nil }
         let next = max(floor, snapshot.startOffset)
