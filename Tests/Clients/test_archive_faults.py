@@ -66,8 +66,9 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     # As many partitions as faults: each waits longer with every failure of its own.
     node, count = start(), len(READ_FAULTS)
     store.faults["PUT"].extend(FAULTS)
-    store.faults["GET"].extend(READ_FAULTS)
     values = fill(node, "t", count)
+    # Not earlier: an upload whose response was lost reads its object back, and would meet them all alone.
+    store.faults["GET"].extend(READ_FAULTS)
     consumer = reader(node, [("t", partition) for partition in range(count)])
     read: list[list[bytes]] = [[] for _ in range(count)]
     for _ in range(count * len(values)):
