@@ -214,14 +214,14 @@ def test_the_lag_chart_has_a_past_and_a_deleted_group_is_restored(page: Page, cl
         for _ in range(count):
             producer.produce("parcels", b"parcel")
         assert producer.flush(DEADLINE) == 0
-        commit(cluster, "shipping", {0: offset}, "parcels")
-    visit(page, cluster, "group", name="shipping")
+        commit(cluster, "couriers", {0: offset}, "parcels")
+    visit(page, cluster, "group", name="couriers")
     # The page has seen only a lag of 10.
     expect(page.get_by_role("img", name=re.compile("Lag went from 250 to 10 .* at most 350"))).to_be_visible()
     photograph(page, "past-lag")
     press(page, "Delete group")
     press(page, "Delete")
-    page.get_by_label("Find a group").fill("shipping")
+    page.get_by_label("Find a group").fill("couriers")
     page.get_by_role("link", name="Open its offset history").click()
     expect(rows(page, "Offset history").first).to_contain_text(re.compile("group deleted1 offset of parcels.*martlet-console"))
     check_access(page, "offset-history")
@@ -229,10 +229,10 @@ def test_the_lag_chart_has_a_past_and_a_deleted_group_is_restored(page: Page, cl
     press(page, "Preview")
     expect(rows(page, "Preview")).to_contain_text(["parcels-0–390starts there"])
     photograph(page, "undo")
-    assert cluster.committed("shipping", "parcels", [0]) == {0: -1}
+    assert cluster.committed("couriers", "parcels", [0]) == {0: -1}
     press(page, "Restore 1 offset")
-    expect(page.get_by_text("Restored an offset of group shipping.")).to_be_visible()
-    assert cluster.committed("shipping", "parcels", [0]) == {0: 390}
+    expect(page.get_by_text("Restored an offset of group couriers.")).to_be_visible()
+    assert cluster.committed("couriers", "parcels", [0]) == {0: 390}
     press(page, "Show the group")
     press(page, "Reset offsets")
     page.get_by_label("Move to").select_option("commit")
