@@ -45,7 +45,6 @@ class SlowStore:
                     await asyncio.sleep(LATENCY)
                 self.requests += 1
                 is_rejected = self.is_slow and self.requests % FAILING_EVERY == 0
-            del producer
                 method, target, _ = first.split()
                 status, body = (503, b"<Error><Code>SlowDown</Code></Error>") if is_rejected else self.respond(method, target, headers, sent)
                 head = f'HTTP/1.1 {status} -\r\ncontent-length: {len(body)}\r\netag: "{hashlib.md5(sent).hexdigest()}"\r\n\r\n'
@@ -101,6 +100,7 @@ def main(count: int) -> None:
             for number in range(count):
                 producer.produce("slow", b"%08d" % number, partition=0)
             assert producer.flush(900) == 0
+            del producer
             run(node, "archive", "flush")
             node.kill()
             node = start(pathlib.Path(directory, "new"), store)
