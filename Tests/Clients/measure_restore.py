@@ -100,6 +100,7 @@ def main(count: int) -> None:
             for number in range(count):
                 producer.produce("slow", b"%08d" % number, partition=0)
             assert producer.flush(900) == 0
+            del producer
             run(node, "archive", "flush")
             node.kill()
             node = start(pathlib.Path(directory, "new"), store)
