@@ -85,9 +85,11 @@ struct ArchiveCleaningTests {
         /// A new cluster has the last committed value of each key.
         /// - Returns: how many records it has, and markers that end none.
         func restore() throws -> Int {
-            let restored = try RestoredPartition(place, in: store, epoch: epoch + 1, at: 0)
+            var scan = try RestoreScan(place, RestoreScan.Rules(), in: store)
+            while !scan.isFinished { try scan.step(in: store) }
+            let restored = scan.result(epoch: epoch + 1, at: 0)
             let image = try #require(RestoredPartition(decoding: restored.encoded)).snapshot.image
-            #expect(image.archive.startOffset == 0 && image.archive.endOffset == end && restored.markers.readableBytes == 0)
+            #expect(image.archive.startOffset == 0 && image.archive.endOffset == end && restored.batches.readableBytes == 0)
             var (found, count, isInTransaction) = ([String: String](), 0, false)
             for batch in try image.archive.segments.flatMap({ try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches) }) {
                 let header = batch.header

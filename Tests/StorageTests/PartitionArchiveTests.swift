@@ -56,7 +56,7 @@ struct PartitionArchiveTests {
     @Test func isReadAsFeatureLevel8WroteIt() {
         var buffer = ByteBuffer()
         buffer.writeMultipleIntegers(UInt8(0), Int64(7), UInt32(1), Int64(5), Int64(20), Int64(150), Int64(20), Int32(1))
-        #expect(PartitionArchive(reading: &buffer, at: 8) == archive(20) && buffer.readableBytes == 0)
+        #expect(PartitionArchive(reading: &buffer, at: .archive) == archive(20) && buffer.readableBytes == 0)
     }
 
     @Test(arguments: [false, true]) func isReadAsItWasWritten(compacted: Bool) throws {
@@ -66,11 +66,11 @@ struct PartitionArchiveTests {
             archive.replace(by: ArchivedSegment(baseOffset: 5, endOffset: 20, size: 70, maxTimestamp: 9, epoch: 2, generation: 3))
             archive.noteCleaned(upTo: 20)
         }
-        archive.encode(into: &buffer, at: compacted ? 9 : 8)
+        archive.encode(into: &buffer, at: compacted ? .compactedArchive : .archive)
         for count in 0..<buffer.readableBytes {
             var part = try #require(buffer.getSlice(at: 0, length: count))
-            #expect(PartitionArchive(reading: &part, at: compacted ? 9 : 8) == nil)
+            #expect(PartitionArchive(reading: &part, at: compacted ? .compactedArchive : .archive) == nil)
         }
-        #expect(PartitionArchive(reading: &buffer, at: compacted ? 9 : 8) == archive && buffer.readableBytes == 0)
+        #expect(PartitionArchive(reading: &buffer, at: compacted ? .compactedArchive : .archive) == archive && buffer.readableBytes == 0)
     }
 }

@@ -1,7 +1,7 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
 ///
-/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole` and `:ends=LIST` may
-/// follow.
+/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole` and
+/// `:ends=LIST` may follow.
 package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
     package var topicID: String

@@ -56,7 +56,7 @@ package struct RecoveryPoint: Equatable, Sendable {
 
     package init() {}
 
-    /// Each owner of the archive keeps its newest point in one object. An earlier owner's point serves the topics that are not restored yet.
+    /// Each owner keeps its newest point in one object. An earlier owner's point serves the topics that are not restored yet.
     package static func name(ownerEpoch: UInt32) -> String { "recovery/\(ManifestFile.digits(ownerEpoch))" }
 
     /// Reads the points of all owners, the newest first. Blocks.

@@ -8,8 +8,8 @@ import Storage
 
 /// Disaster recovery: all machines are lost, and a new cluster restores the topics from the archive while it suffers faults of its own.
 ///
-/// It checks two kinds of disaster. One after everything is archived must lose nothing. One in the middle of the run must leave a consistent
-/// prefix of what was acknowledged: see ``ConsistentPrefix``.
+/// It checks two kinds of disaster. One after everything is archived must lose nothing. One in the middle of the run must leave a
+/// consistent prefix of what was acknowledged: see ``ConsistentPrefix``.
 final class RestoreCheck {
     /// The archive from which the next new cluster restores.
     private(set) var source: SimulatedStore?
