@@ -32,8 +32,8 @@ final class ReconcilingMember: BenchMember {
     /// - Parameter changed: leave first. A change of subscription alone would move no partition.
     func join(changed: Bool) {
         if changed { return leave { self.join(changed: false) } }
-        var random = SystemRandomNumberGenerator()
-        (id, epoch, hasWaited) = ("\(KafkaUUID.random(using: &random))", 0, false)
+        // The phase tells members apart, and the time tells this member's joins apart.
+        (id, epoch, hasWaited) = ("bench-\(phase)-\(NIODeadline.now().uptimeNanoseconds)", 0, false)
         send(acknowledging: [])
     }
 
