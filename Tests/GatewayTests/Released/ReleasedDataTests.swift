@@ -36,13 +36,13 @@ import Testing
         let offsets = billing.offsets.topics[0].partitions
         #expect(offsets.map(\.partition) == [0] && offsets.map(\.offset.offset) == [7] && offsets.map(\.offset.metadata) == ["a note"])
         #expect(groups.allSatisfy { $0["old"] == nil })
-        let members = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap { group in
+        let instances = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap { group -> [String?] in
             switch group.membership {
-            case .classic(let classic): Array(classic.members.values)
+            case .classic(let classic): classic.members.values.map(\.instanceID)
             case .consumer: []
             }
         }
-        #expect(members.map(\.instanceID) == ["static-1"])
+        #expect(instances == ["static-1"])
     }
 
     private func values(of topic: String, _ partition: Int, _ fixture: NodeFixture) throws -> [String] {
