@@ -96,6 +96,9 @@ extension LimitKeys {
         The longest that a group request or FindCoordinator waits for a coordinator to be elected. Then it gets a retriable \
         error.
         """,
+        "limits.groups.expressions-max": """
+        Different regular expressions per consumer group. A member with a further one gets GROUP_MAX_SIZE_REACHED.
+        """,
         "limits.groups.group-metadata-bytes-max": """
         Total bytes of the metadata of a group's members, and of the assignments that its leader sends. Each is one log entry. A \
         member that would exceed the limit gets GROUP_MAX_SIZE_REACHED; assignments get INVALID_REQUEST.
@@ -109,6 +112,11 @@ extension LimitKeys {
         "limits.groups.heartbeat-interval-assumed-ms": """
         The heartbeat interval assumed for a member until it has sent two heartbeats. This is the usual client default.
         """,
+        "limits.groups.heartbeat-pause-ms": """
+        The pause between the held heartbeats of a member of the consumer protocol (KIP-848), during which it cannot learn of a \
+        change. librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients \
+        takes longer.
+        """,
         "limits.groups.history-bytes-max": """
         Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A \
         reset or deletion that is larger by itself is recorded without its offsets.
@@ -121,6 +129,10 @@ extension LimitKeys {
         """,
         "limits.groups.history-samples-max": """
         Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
+        """,
+        "limits.groups.inline-assignment-max": """
+        The largest assignment that a core computes itself, counted in members, partitions and subscribed topics. A larger one \
+        is computed on a worker thread.
         """,
         "limits.groups.join-quiet-ms": """
         How long a rebalance of an empty group waits for further members after each one that joins.
@@ -151,6 +163,10 @@ extension LimitKeys {
         """,
         "limits.groups.pending-members-max": """
         Member ids issued and not yet used, per group (KIP-394). Further requests get COORDINATOR_NOT_AVAILABLE.
+        """,
+        "limits.groups.reconnect-wait-ms": """
+        How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be \
+        gone. librdkafka waits up to 10 s between attempts.
         """,
         "limits.groups.shards": """
         Coordinator shards of a new cluster. After bootstrap the number is stored in the metadata.
@@ -266,10 +282,6 @@ extension LimitKeys {
         "limits.scrub.interval-ms": """
         Time between the starts of two passes of the scrubber over all stored data. The first pass starts a minute after the \
         node, or after this time if that is shorter.
-        """,
-        "limits.seaweedmq.stall-max-ms": """
-        The longest that a partition's records wait for SeaweedMQ without any progress before the node reports \
-        `publishing_stalled`.
         """,
         "limits.snapshots.bytes-per-second": """
         Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the \
