@@ -283,6 +283,10 @@ extension LimitKeys {
         Time between the starts of two passes of the scrubber over all stored data. The first pass starts a minute after the \
         node, or after this time if that is shorter.
         """,
+        "limits.seaweedmq.stall-max-ms": """
+        The longest that a partition's records wait for SeaweedMQ without any progress before the node reports \
+        `publishing_stalled`.
+        """,
         "limits.snapshots.bytes-per-second": """
         Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the \
         sending node, which also serves clients.
