@@ -151,6 +151,7 @@ def test_a_group_returns_to_its_commits_from_before_a_bad_deployment(cluster: Cl
     wait_until_empty(node, group)
     too_early = node.martlet("groups", "reset-offsets", group, "--to-commit-of", "2020-01-01T00:00:00Z", "--execute", status=1)
     assert f"the history begins at {before}" in too_early
+    assert "in the future" in node.martlet("groups", "reset-offsets", group, "--to-commit-of", "2999-01-01T00:00:00Z", status=1)
     preview = groups(node, "reset-offsets", group, "--to-commit-of", before)
     assert not preview["executed"] and [(row["committed"], row["new"]) for row in preview["partitions"]] == [(100, 10), (100, 20)]
     node.martlet("groups", "reset-offsets", group, "--to-commit-of", before, "--topic", "orders:1", "--execute")

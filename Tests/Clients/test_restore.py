@@ -282,13 +282,25 @@ def test_a_missing_object_fails_every_check(lost: Node, new_node: NewNode, store
     assert message is not None and message.error().code() == KafkaError.INVALID_MSG
     until(lambda: "lacks 1 of its archived objects" in lost.martlet("doctor", status=None), "the doctor finds nothing")
     until(lambda: "failing" in lost.martlet("archive", "status", status=None), "the status shows nothing")
-    for command in (["archive", "status"], ["doctor"]):
+    for command in (["archive", "status"], ["doctor"], ["archive", "flush"]):
         lost.martlet(*command, status=1)
     lost.kill()
     node = archiving_node(new_node, store.endpoint, CONFIG)
     assert missing in restore(node, status=1) and "t" not in Confluent(node.address).topics()
     restore(node, "--skip-gaps")
     assert values(node, "t") == left
+
+
+def test_an_earlier_owners_manifest_does_not_stand_in_for_a_lost_one(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    lost.kill()
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    restore(node)
+    node.kill()
+    inspect(node, "verify")
+    for name in sorted(objects(store.endpoint, "manifest/cluster/"))[-2:]:
+        s3.client(store.endpoint).delete_object(Bucket="records", Key=name)
+    assert "the owner's cluster manifest is lost" in inspect(node, "verify", status=1)
+    assert "the owner's cluster manifest is lost" in restore(archiving_node(new_node, store.endpoint, CONFIG), "--dry-run", status=1)
 
 
 def test_a_node_notices_missing_objects_that_nobody_reads(new_node: NewNode, store: FaultyStore) -> None:

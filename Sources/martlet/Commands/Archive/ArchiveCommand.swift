@@ -132,6 +132,15 @@ extension ArchiveInventory {
         return inventory
     }
 
+    /// Whether the owner has come as far as a recovery point, but only an earlier owner's cluster manifest is left. The topics that were
+    /// created since would count as deleted.
+    var hasOutdatedManifest: Bool {
+        guard let owner, let manifest else { return false }
+        return points.first?.clusterID == owner.clusterID && manifest.clusterID != owner.clusterID
+    }
+
+    static let outdatedManifest = "the owner's cluster manifest is lost, so its newer topics count as deleted: restore them by id"
+
     /// The topics with the given names or ids, each once; all if none is given.
     func select(_ names: [String], for target: String = "") throws -> [Entry] {
         guard !names.isEmpty else { return current(for: target) }

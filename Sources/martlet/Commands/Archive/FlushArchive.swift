@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import Environment
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -31,6 +32,8 @@ struct FlushArchive: AsyncParsableCommand {
         var waiting = 0
         var waitingBytes: Int64 = 0
         var troubles: [String] = []
+        /// The nodes' reports of objects that are missing from the archive.
+        var losses: [String] = []
         /// Why a node could not be asked.
         var silent: [String] = []
 
@@ -52,21 +55,22 @@ struct FlushArchive: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let topics = try await cluster.withClient { client in try await Self.flush(client, within: .seconds(Int64(wait))) }
+        let (topics, losses) = try await cluster.withClient { client in try await Self.flush(client, within: .seconds(Int64(wait))) }
+        if let loss = losses.first { throw FlushFailure(description: "everything is uploaded, but the archive is incomplete: \(loss)") }
         Console.line(
             topics == 0
-                ? "no topic is archived: set remote.storage.enable=true on a topic to enable tiered storage"
+                ? "no topic is archived: tiered storage needs remote.storage.enable=true, and read-only topics upload nothing"
                 : "the archive is up to date with \(topics) topic\(topics == 1 ? "" : "s")")
     }
 
-    /// - Returns: the number of archived topics.
-    static func flush(_ client: KafkaClient, within limit: Duration) async throws -> Int {
+    /// - Returns: the number of archived topics, and the nodes' reports of missing objects.
+    static func flush(_ client: KafkaClient, within limit: Duration) async throws -> (topics: Int, losses: [String]) {
         let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + limit)
         var (tally, lastProgress) = (Tally(), ContinuousClock.now)
         while true {
             let before = tally
             tally = try await Self.poll(id, client, after: before)
-            if tally.isDone { return tally.missing.count }
+            if tally.isDone { return (tally.missing.count, tally.losses) }
             let now = ContinuousClock.now
             if tally.troubles.isEmpty || !tally.isAsFar(as: before) { lastProgress = now }
             guard now < deadline, now - lastProgress < Self.failureTimeMax else { throw FlushFailure(description: tally.shortfall) }
@@ -99,6 +103,7 @@ struct FlushArchive: AsyncParsableCommand {
             tally.waitingBytes += response.archives.reduce(0) { $0 + $1.waitingBytes }
             let troubles = response.archives.compactMap(\.trouble) + response.problems.filter { $0.kind == "not_archived" }.map(\.text)
             tally.troubles += troubles.map { "node \(broker.id): \($0)" }
+            tally.losses += response.problems.filter { $0.kind == NodeProblem.Kind.archiveIncomplete.rawValue }.map(\.text)
             for topic in response.archiveFlushed {
                 let missing = tally.missing[topic.topic] ?? before.missing[topic.topic] ?? Set(0..<max(0, topic.partitionCount))
                 tally.missing[topic.topic] = missing.subtracting(topic.partitions)

@@ -66,7 +66,7 @@ struct RestoreArchive: AsyncParsableCommand {
     private func restore(from store: S3Store, to target: RestoreTarget) async throws -> [String] {
         var inventory = try ArchiveInventory.existing(in: store)
         try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
-        let lacksManifest = inventory.lacksManifest
+        let (lacksManifest, hasOutdatedManifest) = (inventory.lacksManifest, inventory.hasOutdatedManifest)
         var plan = try await plan(inventory, store, target)
         // The cluster rejects what it cannot create before the archive changes hands.
         try await create(plan, in: target, validateOnly: true)
@@ -104,6 +104,7 @@ struct RestoreArchive: AsyncParsableCommand {
             }
         }
         if lacksManifest { failures.append("the cluster's manifest is lost, so only the topics that the store lists were found") }
+        if hasOutdatedManifest, topics.isEmpty { failures.append(ArchiveInventory.outdatedManifest) }
         try await create(plan, in: target, validateOnly: dryRun, explains: true)
         var readable: [PlannedTopic] = []
         var extents: [TopicPartition: Range<Int64>] = [:]
@@ -155,7 +156,9 @@ struct RestoreArchive: AsyncParsableCommand {
         let gaps = plan.filter { $0.state == .new }.flatMap(\.gaps)
         if !skipGaps, !gaps.isEmpty {
             for gap in gaps { Console.line(gap) }
-            throw ArchiveProblem("no topic was restored: put the missing objects back, or give up the offsets before them with --skip-gaps")
+            throw ArchiveProblem(
+                "no topic was restored: put the missing objects back, or use --skip-gaps to keep only a partition's last run of "
+                    + "existing objects. If the last objects are missing, new records then reuse their offsets")
         }
         // The old cluster could take no point for long, or its point is lost and an earlier owner's is left.
         for topic in plan where topic.state == .new && !allowOldPoint && !readOnly {
@@ -202,8 +205,8 @@ struct PlannedTopic {
     var isCopy: Bool
 
     static let conflict =
-        "the cluster has a different topic with that name, or this one restored to another point. "
-        + "Repeat the earlier run's options, restore it with --as, or stop the clients of a different topic and delete it"
+        "the cluster has a different topic with that name, or this one restored with other options, such as --read-only. "
+        + "Repeat the earlier run's options, restore it with --as, or stop the clients of the cluster's topic and delete it"
 
     var usesArchive: Bool { state != .conflict && restore.entry.topic.isArchived }
 

@@ -38,6 +38,10 @@ struct VerifyArchive: AsyncParsableCommand {
             let entries = topics.isEmpty ? inventory.entries.filter { $0.standing == .current } : try inventory.select(topics)
             if inventory.manifest != nil, inventory.points.isEmpty { Console.line("the archive has no recovery point") }
             var problems = inventory.lacksManifest ? 1 : 0
+            if inventory.hasOutdatedManifest {
+                Console.line(ArchiveInventory.outdatedManifest)
+                problems += 1
+            }
             for entry in entries {
                 guard entry.topic.isArchived else {
                     if !topics.isEmpty { throw ArchiveProblem("\(entry.topic.name) does not use tiered storage") }

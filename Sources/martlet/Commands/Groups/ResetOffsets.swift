@@ -1,6 +1,8 @@
 import ArgumentParser
 import ClusterTools
+import Environment
 import KafkaClient
+import Platform
 
 struct ResetOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -92,6 +94,9 @@ struct ResetOffsets: AsyncParsableCommand {
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
+            if committed.isEmpty {
+                Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
+            }
             if execute {
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)
@@ -101,6 +106,10 @@ struct ResetOffsets: AsyncParsableCommand {
     }
 
     private func rewind(to time: Int64) async throws {
+        // The margin allows for a clock that differs from the nodes'.
+        guard time <= MachineClock().wallTime.milliseconds + 600_000 else {
+            throw KafkaClientError.invalid("--to-commit-of \(toCommitOf ?? "") is in the future: check the date and the time zone")
+        }
         try await cluster.withClient { client in
             for description in try await client.describeGroups([group]) {
                 try GroupMessages.requireNoMembers(description, to: "resetting offsets")

@@ -59,6 +59,7 @@ struct UndoReset: AsyncParsableCommand {
             let rewind = try await OffsetRewind(undoing: entry, of: timeline, only: try await topics.places(client), client)
             if execute { try await rewind.apply(client) }
             rewind.noteMissing()
+            if execute, !topics.isEmpty { Console.note("to undo the same entry for other topics, add --id \(entry.id)") }
             switch output {
             case .json:
                 try Console.json(
