@@ -78,7 +78,7 @@ import Testing
         client.connection.closedByPeer()
         for _ in 0..<2 { fixture.advance(by: .seconds(1)) }
         #expect(try describe(fixture)?.groupState == "Stable")
-        for _ in 0..<2 { fixture.advance(by: .seconds(1)) }
+        for _ in 0..<6 { fixture.advance(by: .milliseconds(500)) }
         #expect(try describe(fixture)?.groupState == "Empty")
     }
 

@@ -102,10 +102,10 @@ import Testing
         for _ in 0..<100 where client.connection.requestsInFlight > 0 { fixture.advance(by: .milliseconds(5)) }
         #expect(client.connection.isOpen && client.connection.requestsInFlight == 0)
         // Bounded by other limits: what a group keeps of its members, how long a setting may be. ListOffsets tells first that a partition
-        // was named twice, DescribeTransactions that there is none of the name.
+        // was named twice, DescribeTransactions and ConsumerGroupDescribe that there is none of the name.
         let others: Set<ApiKey> = [
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
-            .listTransactions, .describeTransactions, .consumerGroupHeartbeat,
+            .listTransactions, .describeTransactions, .consumerGroupHeartbeat, .consumerGroupDescribe,
         ]
         let told = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
         if !others.contains(api) { #expect(told.contains(.policyViolation), "\(api): \(told)") }

@@ -89,6 +89,8 @@ import Testing
 
     @Test func aNodeWhosePrefixLacksTheClustersArchiveWritesNothing() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
+        // The first recovery point is still being written.
+        try cluster.run(for: .seconds(3))
         cluster.store.share(SimulatedBucket([:]))
         try cluster.run(for: .seconds(6))
         try cluster.appendRecords(1)

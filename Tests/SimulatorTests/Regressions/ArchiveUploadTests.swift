@@ -13,20 +13,28 @@ import Testing
 @Suite struct ArchiveUploadTests {
     @Test(arguments: [nil, Mutant.archiveDelayRestarted])
     func theDelayIsABoundAlthoughTheLeaderKeepsRestarting(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster.archiving(mutant: mutant) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
+        let cluster = try ScriptedCluster.archiving(nodes: 3, mutant: mutant) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
         try cluster.createPartition(on: [1])
+        // A recovery point would upload the record too. None can be taken while an archived partition has no leader.
+        var offline = cluster.world.compacted
+        offline.partitions = [PartitionRecord(group: RaftGroupID(cluster.partition.rawValue + 1), replicas: [NodeID(3)])]
+        offline.configs["remote.storage.enable"] = "true"
+        try cluster.commit(.createTopic(offline))
+        try cluster.run(for: .seconds(3))
+        cluster.kill(3)
         try cluster.appendRecords(1)
-        for _ in 0..<2 {
-            try cluster.run(for: .seconds(5))
-            cluster.kill(1)
-            cluster.start(1)
-        }
+        try cluster.run(for: .seconds(5))
+        cluster.kill(1)
+        cluster.start(1)
+        try cluster.run(for: .seconds(5))
         #expect(try cluster.bucket.manifest(of: cluster.place)?.endOffset == (mutant == nil ? 1 : 0))
     }
 
     @Test func recordsWaitForTheDelayAndTheirAgeSurvivesAFailover() throws {
         let cluster = try ScriptedCluster.archiving(nodes: 3) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
         try cluster.createPartition(on: [1, 2, 3])
+        // The first recovery point uploads whatever is there.
+        try cluster.run(for: .seconds(3))
         try cluster.appendRecords(1)
         try cluster.run(for: .seconds(5))
         #expect(cluster.recordObjects.isEmpty)
@@ -122,6 +130,7 @@ import Testing
         try cluster.run(for: .seconds(30))
         cluster.start(3)
         try cluster.run(until: "the follower has caught up") { cluster.replica(on: 3)?.highWatermark == 15 }
-        #expect(cluster.replica(on: 3)?.inspector.localStart == 10 && cluster.core(3)?.replication.tally.snapshotsInstalled ?? 0 > 0)
+        try cluster.run(until: "it did so by a snapshot") { cluster.core(3)?.replication.tally.snapshotsInstalled ?? 0 > 0 }
+        #expect(cluster.replica(on: 3)?.inspector.localStart == 10)
     }
 }
