@@ -106,12 +106,20 @@ groups:
           summary: "Node {{ $labels.affected_node }} writes nothing to tiered storage ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletArchiveIncomplete
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="archive_incomplete"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has found that objects are missing from tiered storage."
+          description: martlet archive verify lists the missing offsets.
+
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted|recovery_point_stalled|publishing_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Tiered storage or compaction fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
+          summary: "Tiered storage, publishing or compaction fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletCertificateExpiring
@@ -145,7 +153,7 @@ groups:
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends",
-            kind!~"archive_not_owned|archive_misplaced",
+            kind!~"archive_not_owned|archive_misplaced|archive_incomplete|recovery_point_stalled|publishing_stalled",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|security_differs|anonymous_super_user"
           }) > 0
         for: 5m
