@@ -277,7 +277,8 @@ def test_a_group_rolls_to_the_consumer_protocol_and_back_under_load(martlet: Nod
         for options, kind in [({"protocol": "consumer"}, "Consumer"), ({"assignor": assignor}, "Classic")]:
             wait_for_records(group, members)
             roll(group, members, at_once, **options)
-            assert described(group)["type"] == kind
+            # A group becomes classic again only when every member has reached the last target.
+            until(f"the group's type is {kind}", lambda kind=kind: described(group)["type"] == kind)
         assert finish(group, load, members) == group.committed()
 
 

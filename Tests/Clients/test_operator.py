@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Callable
 
 import pytest
+from confluent_kafka.admin import AdminClient
 from kafka import KafkaAdminClient, TopicPartition
 
 from adapters.confluent import Confluent
@@ -162,6 +163,9 @@ def test_a_blocked_move_fails_the_command_and_can_be_cancelled(new_cluster: Call
     move = ["topics", "reassign", "t:0", "--replicas", "3"]
     third.kill()
     wait_until("the command refuses", lambda: "node 3 is down" in first.martlet(*move, "--dry-run", status=None))
+    # kafka-python picks any listed node, and fails if that one is down.
+    observer = AdminClient({"bootstrap.servers": first.address, "log_level": 0})
+    wait_until("node 3 is no longer listed", lambda: 3 not in observer.list_topics(timeout=30).brokers)
     # Kafka's own request may name a node that is down.
     admin = KafkaAdminClient(bootstrap_servers=[first.address])
     partition = TopicPartition("t", 0)

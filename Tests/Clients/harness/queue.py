@@ -85,7 +85,7 @@ class SeaweedQueue:
     def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
         """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.
 
-        The agent passes on only values that are a `RecordValue`, and in any order.
+        The agent passes on only values that are a `RecordValue`, and in any order. It may deliver a record twice, which is left out here.
         """
         import grpc
 
@@ -103,7 +103,9 @@ class SeaweedQueue:
             try:
                 while len(records) < count:
                     fields = _fields(next(responses))
-                    records.append((fields[2], fields.get(3, b""), fields[4] // 1_000_000))
+                    record = (fields[2], fields.get(3, b""), fields[4] // 1_000_000)
+                    if record not in records:
+                        records.append(record)
                     requests.put(field(2, fields[4]) + field(3, fields[2]))
             finally:
                 requests.put(None)
