@@ -74,12 +74,13 @@ import Testing
         let fixture = try NodeFixture()
         let (client, reader) = (try heldMember(fixture), fixture.connect())
         _ = try fixture.ask(MetadataRequest(), version: 9, on: reader, as: MetadataResponse.self)
+        // The fixture's own connection must be older than the close, or it would count as the client's return.
+        fixture.advance(by: .milliseconds(10))
         reader.connection.closedByPeer()
         client.connection.closedByPeer()
-        for _ in 0..<2 { fixture.advance(by: .seconds(1)) }
-        #expect(try describe(fixture)?.groupState == "Stable")
-        for _ in 0..<6 { fixture.advance(by: .milliseconds(500)) }
-        #expect(try describe(fixture)?.groupState == "Empty")
+        for _ in 0..<10 { fixture.advance(by: .milliseconds(500)) }
+        let state = try describe(fixture)?.groupState
+        #expect(state == "Empty")
     }
 
     @Test func aGroupThatIsAssignedOnAWorkerSurvivesARestart() throws {

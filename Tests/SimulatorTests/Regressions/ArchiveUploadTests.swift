@@ -21,7 +21,7 @@ import Testing
         offline.configs["remote.storage.enable"] = "true"
         try cluster.commit(.createTopic(offline))
         try cluster.run(for: .seconds(3))
-        cluster.kill(3)
+        cluster.isolate(3)
         try cluster.appendRecords(1)
         try cluster.run(for: .seconds(5))
         cluster.kill(1)
@@ -123,14 +123,15 @@ import Testing
         #expect(cluster.replica(on: 1)?.inspector.localStart == 0 && cluster.replica(on: 3)?.logStart == 0)
         // The leader's snapshot begins before the follower's log.
         try cluster.run(for: .seconds(1))
-        cluster.kill(3)
+        cluster.isolate(3)
         cluster.world.nodes[2].disk.faults.capacity = .max
         try cluster.run(for: .seconds(1))
         try cluster.appendRecords(5)
         try cluster.run(for: .seconds(30))
-        cluster.start(3)
+        cluster.healNetwork()
         try cluster.run(until: "the follower has caught up") { cluster.replica(on: 3)?.highWatermark == 15 }
         try cluster.run(until: "it did so by a snapshot") { cluster.core(3)?.replication.tally.snapshotsInstalled ?? 0 > 0 }
-        #expect(cluster.replica(on: 3)?.inspector.localStart == 10)
+        #expect(cluster.replica(on: 3)?.inspector.localStart == 15, "it does not fetch records that are archived")
+        #expect(cluster.replica(on: 3)?.logStart == 0)
     }
 }
