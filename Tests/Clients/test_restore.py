@@ -234,7 +234,7 @@ def test_a_different_topic_of_the_same_name_gets_no_offsets(lost: Node, new_node
 def test_the_old_cluster_cannot_take_the_archive_back(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
     node = archiving_node(new_node, store.endpoint, CONFIG)
     restore(node)
-    assert "restored to another point" in restore(node, "--latest", status=1)
+    assert "restored with other options" in restore(node, "--latest", status=1)
     assert "this cluster has lost the archive" in restore(lost, status=1)
     assert "epoch 2" in inspect(node, "list")
 
