@@ -5,7 +5,7 @@ package import Environment
 package struct DirectoryIdentity: Hashable, Sendable {
     package var voter: VoterID
 
-    private static let path = "identity"
+    package static let path = "identity"
     private static let formatVersion = "martlet-directory 1"
 
     /// Reads the identity, or writes a new one if the directory has none.
@@ -29,10 +29,15 @@ package struct DirectoryIdentity: Hashable, Sendable {
     private static func read(_ disk: any Disk) throws(DiskError) -> DirectoryIdentity?? {
         guard try disk.exists(path) else { return .none }
         guard let bytes = try disk.contents(path, max: 256) else { return .some(.none) }
-        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        return .some(parse(String(decoding: bytes, as: UTF8.self)))
+    }
+
+    /// Nil if the text is not that of an identity file.
+    package static func parse(_ text: String) -> DirectoryIdentity? {
+        let lines = text.split(separator: "\n")
         guard lines.count == 3, lines[0] == formatVersion, let node = value(lines[1], "node "), let id = Int32(node),
             let directory = value(lines[2], "directory "), let number = UInt64(directory, radix: 16)
-        else { return .some(.none) }
+        else { return nil }
         return DirectoryIdentity(voter: VoterID(node: NodeID(id), directory: number))
     }
 

@@ -153,7 +153,7 @@ package final class Node: Sendable {
 
     /// Whether the first user is still to be created. Once the cluster has had a user, deleting it does not bring the first user back.
     var awaitsFirstUser: Bool {
-        guard configuration.firstUser != nil else { return false }
+        guard !configuration.firstUsers.isEmpty else { return false }
         let image = gateway.metadata.current
         let hasUser = !image.users.isEmpty || image.security.hasHadUsers
         return progress.withLock { progress in

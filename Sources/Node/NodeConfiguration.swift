@@ -20,7 +20,7 @@ package struct NodeConfiguration: Sendable {
     /// The listeners and security settings that the node registers; nil: it registers none, and is not compared with the other nodes.
     package var security: NodeSecurity?
     /// Created if the cluster has no SCRAM user.
-    package var firstUser: FirstUser?
+    package var firstUsers: [FirstUser] = []
     package var limits = Limits()
     /// The version of the program, which `martlet cluster status` shows.
     package var release = ""

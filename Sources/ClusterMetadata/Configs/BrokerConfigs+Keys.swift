@@ -43,15 +43,18 @@ extension BrokerConfigs {
     // MARK: TLS
 
     package static let sslKeystoreLocation = start(
-        "ssl.keystore.location", .string, nil, "A PEM file with this node's certificate and private key.")
+        "ssl.keystore.location", .string, nil, "A PEM file or PKCS#12 store with this node's certificate and private key.")
     package static let sslTruststoreLocation = start(
-        "ssl.truststore.location", .string, nil, "A PEM file with the CAs that are trusted to issue client certificates.")
+        "ssl.truststore.location", .string, nil, "A PEM file or PKCS#12 store with the CAs that are trusted to issue client certificates.")
+    package static let sslKeystorePassword = start("ssl.keystore.password", .password, nil, "The password of a PKCS#12 key store.")
+    package static let sslTruststorePassword = start("ssl.truststore.password", .password, nil, "The password of a PKCS#12 trust store.")
     package static let sslKeyPassword = start("ssl.key.password", .password, nil, "The password of the encrypted private key.")
     package static let sslClientAuth = start(
         "ssl.client.auth", .string, "none", .oneOf(["none", "requested", "required"]),
         "Whether clients must present a certificate. A certificate that is presented must be valid.")
     package static let sslEnabledProtocols = start(
-        "ssl.enabled.protocols", .list, "TLSv1.2,TLSv1.3", .listOf(["TLSv1.2", "TLSv1.3"]), "The enabled TLS versions.")
+        "ssl.enabled.protocols", .list, "TLSv1.2,TLSv1.3", .listOf(["TLSv1.2", "TLSv1.3", "TLSv1.1", "TLSv1", "SSLv3", "SSLv2Hello"]),
+        "The enabled TLS versions. Versions before TLSv1.2 may be listed, but are never enabled.")
     package static let sslCipherSuites = start(
         "ssl.cipher.suites", .list, nil,
         "The TLS 1.2 cipher suites that clients may choose. The three suites of TLS 1.3 are always enabled.")
@@ -59,9 +62,9 @@ extension BrokerConfigs {
         "ssl.principal.mapping.rules", .string, "DEFAULT",
         "Rules that map a client certificate to a principal: DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U.")
     package static let sslKeystoreType = start(
-        "ssl.keystore.type", .string, "PEM", .oneOf(["PEM"]), "The file format of ssl.keystore.location.")
+        "ssl.keystore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file, and reads PEM and PKCS#12.")
     package static let sslTruststoreType = start(
-        "ssl.truststore.type", .string, "PEM", .oneOf(["PEM"]), "The file format of ssl.truststore.location.")
+        "ssl.truststore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file, and reads PEM and PKCS#12.")
 
     // MARK: Authentication
 

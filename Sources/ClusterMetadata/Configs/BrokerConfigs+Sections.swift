@@ -24,7 +24,7 @@ extension BrokerConfigs {
     private static let tls: [ConfigDefinition] = [
         sslKeystoreLocation.definition, sslTruststoreLocation.definition, sslKeyPassword.definition, sslClientAuth.definition,
         sslEnabledProtocols.definition, sslCipherSuites.definition, sslPrincipalMappingRules.definition, sslKeystoreType.definition,
-        sslTruststoreType.definition,
+        sslTruststoreType.definition, sslKeystorePassword.definition, sslTruststorePassword.definition,
     ]
 
     private static let authentication: [ConfigDefinition] = [

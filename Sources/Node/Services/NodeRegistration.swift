@@ -67,18 +67,18 @@ final class NodeRegistration: CoreService {
 struct Registration {
     private let node: NodeID
     private let security: NodeSecurity?
-    private let firstUser: FirstUser?
+    private let firstUsers: [FirstUser]
 
     init(of node: Node) {
         self.node = node.configuration.id
         security = node.gateway.security
-        firstUser = node.awaitsFirstUser ? node.configuration.firstUser : nil
+        firstUsers = node.awaitsFirstUser ? node.configuration.firstUsers : []
     }
 
     /// The commands that are still missing from the image.
     func commands(for image: MetadataImage) -> [MetadataCommand] {
         guard image.nodes[node] != nil else { return [] }
         let registration = security.flatMap { image.registration(of: $0, on: node) }
-        return (registration.map { [$0] } ?? []) + (firstUser?.creation(in: image) ?? [])
+        return (registration.map { [$0] } ?? []) + firstUsers.flatMap { $0.creation(in: image) }
     }
 }

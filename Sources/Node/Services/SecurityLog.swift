@@ -36,7 +36,7 @@ final class SecurityLog: CoreService {
     }
 }
 
-/// Logs once whether the user in the `first-user` settings was created. Runs on the home core.
+/// Logs once whether the first users were created, or that no client can authenticate yet. Runs on the home core.
 final class FirstUserLog: CoreService {
     private let node: Node
     private var hasLogged = false
@@ -44,16 +44,25 @@ final class FirstUserLog: CoreService {
     init(_ node: Node) { self.node = node }
 
     func turn(at now: Instant) -> Instant? {
-        guard !hasLogged, let user = node.configuration.firstUser, node.hasCaughtUp, !node.awaitsFirstUser else { return nil }
+        guard !hasLogged, node.hasCaughtUp, !node.awaitsFirstUser else { return nil }
         hasLogged = true
         let image = node.gateway.metadata.current
-        if !user.exists(in: image) {
+        for user in node.configuration.firstUsers {
+            if !user.exists(in: image) {
+                node.environment.log(
+                    .warning,
+                    "the first user \(user.name) does not exist and is not created, because the cluster has had SCRAM users: "
+                        + "create it with `martlet users set`, or remove the `first-user` settings (docs/security.md)")
+            } else if user.wasCreatedHere(in: image) {
+                node.environment.log(.info, "created the first user \(user.name)")
+            }
+        }
+        let logins = node.configuration.logins.values
+        if image.users.isEmpty, !logins.isEmpty, logins.allSatisfy({ $0.passwords.isEmpty && $0.tokens == nil }) {
             node.environment.log(
                 .warning,
-                "the first user \(user.name) does not exist and is not created, because the cluster has had SCRAM users: "
-                    + "create it with `martlet users set`, or remove the `first-user` settings (docs/security.md)")
-        } else if user.wasCreatedHere(in: image) {
-            node.environment.log(.info, "created the first user \(user.name)")
+                "the cluster has no SCRAM user, so no client can authenticate with SASL: set first-user.name and first-user.password-file, "
+                    + "or run `martlet users set` through another listener")
         }
         return nil
     }

@@ -73,8 +73,8 @@ enum KafkaOnly {
         producer.purgatory.purge.interval.requests queued.max.request.bytes queued.max.requests request.timeout.ms reserved.broker.max.id
         security.inter.broker.protocol server.max.startup.time.ms socket.connection.setup.timeout.max.ms
         socket.connection.setup.timeout.ms socket.listen.backlog.size ssl.allow.dn.changes ssl.allow.san.changes
-        ssl.endpoint.identification.algorithm ssl.keystore.password ssl.protocol
-        ssl.secure.random.implementation ssl.truststore.password telemetry.max.bytes
+        ssl.endpoint.identification.algorithm ssl.protocol
+        ssl.secure.random.implementation telemetry.max.bytes
         unclean.leader.election.interval.ms
         """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

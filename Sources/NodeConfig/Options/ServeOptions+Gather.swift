@@ -29,7 +29,7 @@ extension ServeOptions {
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
-        options.node.firstUser = try FirstUser.read(options.given)
+        options.node.firstUsers = try FirstUser.read(options.given).map { [$0] } ?? []
         options.queue = try QueueOptions.read(options.given)
         options.archive = try ArchiveOptions.read(options.given, environment: environment)
         options.warnings += options.archive?.warnings ?? []
