@@ -1,5 +1,5 @@
 /// The addresses that an ACL's host matches.
-enum HostRange {
+package enum HostRange: Hashable, Sendable {
     case every
     /// The addresses that share their first `bits` bits with this one.
     case network([UInt8], bits: Int)
@@ -7,7 +7,7 @@ enum HostRange {
     case none
 
     /// - Parameter text: `*`, an address, or a range such as `10.0.0.0/8` and `2001:db8::/32`.
-    init(_ text: String) {
+    package init(_ text: String) {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         if text == "*" {
             self = .every
@@ -20,7 +20,7 @@ enum HostRange {
         }
     }
 
-    func contains(_ address: [UInt8]?) -> Bool {
+    package func contains(_ address: [UInt8]?) -> Bool {
         switch self {
         case .every: return true
         case .none: return false

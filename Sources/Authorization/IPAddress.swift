@@ -11,11 +11,21 @@ public struct IPAddress: Hashable, Sendable {
         for (family, count) in [(AF_INET, 4), (AF_INET6, 16)] {
             var bytes: [UInt8] = Array(repeating: 0, count: count)
             guard inet_pton(family, text, &bytes) == 1 else { continue }
-            let isMapped = count == 16 && bytes[..<10].allSatisfy { $0 == 0 } && bytes[10...11] == [0xFF, 0xFF]
-            self.bytes = isMapped ? Array(bytes[12...]) : bytes
+            self.bytes = Self.unmapped(bytes)
             return
         }
         return nil
+    }
+
+    /// - Parameter bytes: in network byte order. Nil unless they are 4 or 16.
+    package init?(bytes: [UInt8]) {
+        guard bytes.count == 4 || bytes.count == 16 else { return nil }
+        self.bytes = Self.unmapped(bytes)
+    }
+
+    private static func unmapped(_ bytes: [UInt8]) -> [UInt8] {
+        let isMapped = bytes.count == 16 && bytes[..<10].allSatisfy { $0 == 0 } && bytes[10...11] == [0xFF, 0xFF]
+        return isMapped ? Array(bytes[12...]) : bytes
     }
 }
 

@@ -46,6 +46,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let evictionByOffset = FeatureLevel(10)
     /// Partitions keep older aborted transactions in the indexes of their segments.
     public static let abortIndex = FeatureLevel(10)
+    /// A node's advertised addresses can be changed while it runs.
+    public static let dynamicAddresses = FeatureLevel(10)
     /// The leader logs segment rolls, so that all replicas roll at the same offsets.
     public static let sharedRolls = FeatureLevel(10)
     /// Nodes report the latency of their disks to each other. An older node would log a warning for each report.

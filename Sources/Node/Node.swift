@@ -176,7 +176,7 @@ package final class Node: Sendable {
     /// The cluster's initial voters: the first members of the metadata group and of the coordinator shards.
     var founders: [VoterID] { configuration.firstVoters ?? [identity.voter] }
 
-    /// The registration that the metadata should have for this node.
+    /// This node's registration, with the addresses that it was started with.
     var record: NodeRecord {
         NodeRecord(
             id: configuration.id, directory: identity.voter.directory, rack: configuration.rack, endpoints: configuration.endpoints,
@@ -220,7 +220,7 @@ package final class Node: Sendable {
         guard isOpen else { return "the data on disk is being loaded" }
         let image = gateway.metadata.current
         if let shortfall = gateway.securityShortfall { return shortfall.refusal }
-        guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record else {
+        guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record.advertised(in: image) else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             if image.wasRemoved(configuration.id) {
                 return "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(configuration.id)`"

@@ -19,8 +19,8 @@ extension BrokerConfigs {
     package static let listeners = start(
         "listeners", .list, "\(NodeDefaults.listenerName)://\(NodeDefaults.clientAddress)", .notEmpty,
         "The addresses on which this node listens for clients, as NAME://HOST:PORT.")
-    package static let advertisedListeners = start(
-        "advertised.listeners", .list, nil,
+    package static let advertisedListeners = live(
+        "advertised.listeners", .list, nil, .any,
         "The addresses that this node advertises to clients, as NAME://HOST:PORT. Defaults to its listeners.")
     package static let listenerSecurityProtocolMap = start(
         "listener.security.protocol.map", .string, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",

@@ -13,7 +13,7 @@ extension MetadataImage {
     ) -> MetadataDecision<[OperationError?]> {
         decide(wanted, validateOnly: validateOnly) { (image, alteration) throws(OperationError) in
             try image.command(for: alteration, node, staticConfigs, hasArchive, limits)
-        }
+        }.registeringAdvertisedAddresses(in: self)
     }
 
     /// - Returns: nil if nothing changes.
@@ -38,6 +38,7 @@ extension MetadataImage {
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
+        try AdvertisedAddresses.check(configs, of: alteration.resource, in: self)
         if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigUpdate(name: $0, value: configs[$0]) }

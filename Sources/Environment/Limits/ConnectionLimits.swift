@@ -26,6 +26,10 @@ public struct ConnectionLimits: Sendable {
     public var stalledFrameMax: Duration = .seconds(30)
     /// A connection whose TLS handshake takes longer than this is closed.
     public var handshakeMax: Duration = .seconds(10)
+    /// A connection whose PROXY protocol header takes longer than this to arrive is closed.
+    public var proxyHeaderMax: Duration = .seconds(5)
+    /// Bytes of one PROXY protocol header, with its extensions. A longer one closes the connection.
+    public var proxyHeaderBytesMax = 4 << 10
     /// How long a connection that the node closes waits for the client to read the last responses. Then they are dropped.
     public var lingerMax: Duration = .seconds(10)
     /// Connections of a node. At the limit a new one is closed at once (Kafka: `max.connections`).

@@ -45,7 +45,7 @@ package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .slowFrame: "a large request arrived too slowly while other requests waited for its memory"
         case .noFrameMemory: "closed the connection, because incomplete requests fill the client's share of limits.memory.bytes-max"
         case .oversizedRequest(let text): text
-        case .frameLength(let length): "a frame of \(length) bytes is not a Kafka request\(Self.guess(length))"
+        case .frameLength(let length): Self.text(ofFrameLength: length)
         case .malformedHeader(let text): "malformed request header: \(text)"
         case .unservedApi(let key): "API key \(key) is not supported"
         case .unservedVersion(let key, let version): "\(key) v\(version) is not supported"
@@ -83,14 +83,14 @@ package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Recognizes the first four bytes of TLS and HTTP, the protocols most often sent here by mistake.
-    private static func guess(_ length: Int32) -> String {
-        let bytes = UInt32(bitPattern: length)
-        if bytes >> 24 == 0x16, bytes >> 16 & 0xFF == 0x03 { return " (it looks like TLS: is this a plaintext listener?)" }
-        switch bytes {
-        case 0x4745_5420, 0x504F_5354, 0x4845_4144, 0x5055_5420, 0x5052_4920:  // "GET ", "POST", "HEAD", "PUT ", "PRI "
-            return " (it looks like HTTP)"
-        default: return ""
+    /// Names the protocol that an invalid length belongs to, if it is a common mistake.
+    private static func text(ofFrameLength length: Int32) -> String {
+        let text = "a frame of \(length) bytes is not a Kafka request"
+        switch ForeignProtocol(firstBytes: UInt32(bitPattern: length)) {
+        case .tls?: return "\(text) (it looks like TLS: is this a plaintext listener?)"
+        case .http?: return "\(text) (it looks like HTTP)"
+        case .proxy(let version)?: return ForeignProtocol.unexpectedProxyHeader(version: version)
+        case nil: return text
         }
     }
 }

@@ -10,7 +10,7 @@ struct ConnectionCounts {
     init(_ limits: ConnectionLimits) { self.limits = limits }
 
     /// Counts a connection from `address`, unless a limit is reached.
-    mutating func admit(_ address: String, filesFull: Int? = nil) -> ConnectionRegistry.Admission {
+    mutating func admit(_ address: String?, filesFull: Int? = nil) -> ConnectionRegistry.Admission {
         if let filesFull {
             refusals += 1
             return .filesFull(filesFull)
@@ -19,22 +19,25 @@ struct ConnectionCounts {
             refusals += 1
             return .nodeFull(limits.connectionsMax)
         }
-        let here = byAddress[address, default: 0]
-        let perAddress = limits.connectionsOfAddressMax[address] ?? limits.connectionsPerAddressMax
-        guard here < perAddress else {
-            refusals += 1
-            return .addressFull(perAddress)
+        if let address {
+            let here = byAddress[address, default: 0]
+            let perAddress = limits.connectionsOfAddressMax[address] ?? limits.connectionsPerAddressMax
+            guard here < perAddress else {
+                refusals += 1
+                return .addressFull(perAddress)
+            }
+            byAddress[address] = here + 1
         }
-        byAddress[address] = here + 1
         count += 1
         return .admitted
     }
 
     /// Stops counting an admitted connection that has closed.
-    mutating func release(_ address: String) {
+    mutating func release(_ address: String?) {
+        count -= 1
+        guard let address else { return }
         guard let here = byAddress[address] else { violated("a released connection must have been admitted") }
         byAddress[address] = here == 1 ? nil : here - 1
-        count -= 1
     }
 
     func count(from address: String) -> Int { byAddress[address] ?? 0 }

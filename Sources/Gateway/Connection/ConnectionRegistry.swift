@@ -38,8 +38,10 @@ package final class ConnectionRegistry: Sendable {
     package var refusals: Int { counts.withLock { $0.refusals } }
 
     /// Counts a connection from `address`, unless a limit is reached. Release each admitted connection once.
-    /// - Parameter filesFull: the process's limit of open files, if none are left for clients; otherwise nil.
-    package func admit(_ address: String, filesFull: Int? = nil) -> Admission {
+    /// - Parameters:
+    ///   - address: nil until a proxy has named the client. Only the node's limits apply then.
+    ///   - filesFull: the process's limit of open files, if none are left for clients; otherwise nil.
+    package func admit(_ address: String?, filesFull: Int? = nil) -> Admission {
         counts.withLock { $0.admit(address, filesFull: filesFull) }
     }
 
@@ -54,5 +56,5 @@ package final class ConnectionRegistry: Sendable {
     /// The last connection that was rejected because the node was full.
     var overflow: (admission: Admission, at: Instant)? { lastOverflow.withLock { $0 } }
 
-    package func release(_ address: String) { counts.withLock { $0.release(address) } }
+    package func release(_ address: String?) { counts.withLock { $0.release(address) } }
 }

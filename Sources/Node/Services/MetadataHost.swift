@@ -72,7 +72,7 @@ final class MetadataHost: CoreService {
         controller.perform { image in
             var commands: [MetadataCommand] = []
             if image.clusterID == .zero { commands.append(.formCluster(id: newCluster)) }
-            if image.nodes[record.id] != record, !image.wasRemoved(record.id) { commands.append(.registerNode(record)) }
+            if !image.wasRemoved(record.id) { commands += record.registration(in: image) }
             // The voters of a new cluster are its first nodes. Each registers its client addresses itself.
             // A node that has had a data directory and is not registered was decommissioned.
             for voter in founders where voter.node != record.id && image.directories[voter.node] == nil {

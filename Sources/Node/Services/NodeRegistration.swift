@@ -32,7 +32,7 @@ final class NodeRegistration: CoreService {
         let node = context.node
         let record = node.record
         let registration = Registration(of: node)
-        let isCurrent = controller.image.nodes[record.id] == record && registration.commands(for: controller.image).isEmpty
+        let isCurrent = record.registration(in: controller.image).isEmpty && registration.commands(for: controller.image).isEmpty
         guard !node.hasCaughtUp || !isCurrent else { return }
         guard !controller.image.wasRemoved(record.id) else {
             if state != .removed {
@@ -51,7 +51,7 @@ final class NodeRegistration: CoreService {
             guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
                 return MetadataDecision([], ())
             }
-            let commands: [MetadataCommand] = image.nodes[record.id] == record ? [] : [.registerNode(record)]
+            let commands = record.registration(in: image)
             var next = image
             for command in commands { next.replay(command) }
             return MetadataDecision(commands + registration.commands(for: next), ())

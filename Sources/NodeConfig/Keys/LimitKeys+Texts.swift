@@ -40,6 +40,12 @@ extension LimitKeys {
         Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold little \
         of it.
         """,
+        "limits.connections.proxy-header-bytes-max": """
+        Bytes of one PROXY protocol header, with its extensions. A longer one closes the connection.
+        """,
+        "limits.connections.proxy-header-max-ms": """
+        A connection whose PROXY protocol header takes longer than this to arrive is closed.
+        """,
         "limits.connections.request-answer-bytes-max": """
         Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or \
         producers. Entries that do not fit are rejected (`POLICY_VIOLATION`).

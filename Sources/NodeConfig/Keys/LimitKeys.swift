@@ -89,6 +89,8 @@ package enum LimitKeys {
         "limits.connections.stalled-frame-max-ms": .duration(\.connections.stalledFrameMax),
         "limits.connections.handshake-max-ms": .duration(\.connections.handshakeMax),
         "limits.connections.linger-max-ms": .duration(\.connections.lingerMax),
+        "limits.connections.proxy-header-max-ms": .duration(\.connections.proxyHeaderMax),
+        "limits.connections.proxy-header-bytes-max": .bytes(\.connections.proxyHeaderBytesMax),
     ]
 
     /// Descriptions of the defaults that depend on the machine.

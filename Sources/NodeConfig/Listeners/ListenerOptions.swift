@@ -11,7 +11,7 @@ package struct ListenerOptions {
 
     /// The listener of a node whose settings name none.
     static var standard: ListenerOptions {
-        ListenerOptions(name: NodeDefaults.listenerName, address: HostPort(host: NodeDefaults.host, port: UInt16(NodeDefaults.clientPort)))
+        ListenerOptions(name: NodeDefaults.listenerName, address: HostPort(host: NodeDefaults.host, port: NodeDefaults.clientPort))
     }
 
     /// In upper case, and unique within a node. A client is given the addresses of other nodes' listeners of the same name.

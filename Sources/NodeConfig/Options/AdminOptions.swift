@@ -2,7 +2,7 @@ import Environment
 
 /// The admin port's address, and who may access more than its health endpoints.
 package struct AdminOptions {
-    package var listen = HostPort(host: NodeDefaults.host, port: UInt16(NodeDefaults.adminPort))
+    package var listen = HostPort(host: NodeDefaults.host, port: NodeDefaults.adminPort)
     /// Nil: HTTP without TLS.
     package var tls: TLSOptions?
     package var token: String?

@@ -22,11 +22,13 @@ struct HandshakeFailure: Hashable {
     /// Nil if the bytes begin a TLS connection.
     init?(firstBytes bytes: ByteBuffer) {
         guard let first = bytes.getInteger(at: bytes.readerIndex, as: UInt8.self), first != 0x16 else { return nil }
-        let isHTTP = ["GET ", "POST", "HEAD", "PUT ", "PRI "].contains(bytes.getString(at: bytes.readerIndex, length: 4))
-        self.init(
-            isHTTP
-                ? "it sent HTTP without TLS"
-                : "it does not use TLS: set security.protocol=SSL in the client, or connect it to a plaintext listener")
+        let cause: String
+        switch ForeignProtocol(firstBytes: bytes.getInteger(at: bytes.readerIndex, as: UInt32.self) ?? 0) {
+        case .http?: cause = "it sent HTTP without TLS"
+        case .proxy(let version)?: cause = ForeignProtocol.unexpectedProxyHeader(version: version)
+        case .tls?, nil: cause = "it does not use TLS: set security.protocol=SSL in the client, or connect it to a plaintext listener"
+        }
+        self.init(cause)
     }
 
     /// - Parameters:

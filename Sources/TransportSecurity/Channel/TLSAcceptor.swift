@@ -33,22 +33,28 @@ public final class TLSAcceptor: Sendable {
     /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the
     ///   handlers that serve the connection, or refuses it by throwing.
     public func accept(_ channel: any Channel, secured: @escaping (CertificateDetails?) throws -> Void) throws {
+        try accept(channel, from: channel.remoteAddress, secured: secured)
+    }
+
+    /// - Parameter remote: the client's address, for the log. Behind a proxy it differs from the channel's.
+    package func accept(_ channel: any Channel, from remote: SocketAddress?, secured: @escaping (CertificateDetails?) throws -> Void) throws
+    {
         guard let queue = queues[channel.eventLoop] else {
             violated("a connection must run on an event loop of the handshake queues' group")
         }
         let gate = HandshakeGate(queue: queue, patience: patience) { gate in
-            try self.begin(channel, behind: gate, secured: secured)
+            try self.begin(channel, from: remote, behind: gate, secured: secured)
         } failed: { failure in
-            self.tell(failure, channel.remoteAddress)
+            self.tell(failure, remote)
         }
         try channel.pipeline.syncOperations.addHandler(gate)
     }
 
     private func begin(
-        _ channel: any Channel, behind gate: HandshakeGate, secured: @escaping (CertificateDetails?) throws -> Void
+        _ channel: any Channel, from remote: SocketAddress?, behind gate: HandshakeGate,
+        secured: @escaping (CertificateDetails?) throws -> Void
     ) throws {
         let handler = NIOSSLServerHandler(context: contexts[policy])
-        let remote = channel.remoteAddress
         let watch = HandshakeWatch(handler) { peer in
             // A resumed session skips verification, and the certificate may have expired since.
             if let peer, self.environment.clock.wallTime > peer.notAfter {
