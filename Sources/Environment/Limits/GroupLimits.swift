@@ -48,6 +48,9 @@ public struct GroupLimits: Sendable {
     /// Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A reset or
     /// deletion that is larger by itself is recorded without its offsets.
     public var historyBytesMax = 2 << 20
+    /// Bytes per shard that keep the offsets of deleted groups while the coordinator has no spare memory. At the limit the oldest deletions
+    /// are dropped. A group that needs more than half of it leaves no offset history.
+    public var historyReserveBytes = 128 << 10
     /// Waiting JoinGroup requests per group, which also limits its members regardless of `group.max.size`. Further requests get
     /// GROUP_MAX_SIZE_REACHED.
     public var parkedMax = 50_000

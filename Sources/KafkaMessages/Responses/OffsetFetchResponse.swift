@@ -139,6 +139,8 @@ extension OffsetFetchResponse {
         public var historyRetentionMs: Int64 = -1
         /// v8+, tag 10001.
         public var history: [HistoryEntry] = []
+        /// v8+, tag 10002.
+        public var isHistoryShortOfMemory: Bool = false
 
         public init() {}
 
@@ -163,6 +165,8 @@ extension OffsetFetchResponse {
                         self.history = []
                         self.history.reserveCapacity(historyCount)
                         for _ in 0..<historyCount { self.history.append(try HistoryEntry(from: &reader, version: version)) }
+                    case 10002 where version >= 8:
+                        self.isHistoryShortOfMemory = try reader.bool()
                     default: reader.skipTag()
                     }
                     try reader.closeTag(tag)
@@ -185,6 +189,8 @@ extension OffsetFetchResponse {
                 if hasHistoryRetentionMs { tags += 1 }
                 let hasHistory = version >= 8 && !self.history.isEmpty
                 if hasHistory { tags += 1 }
+                let hasIsHistoryShortOfMemory = version >= 8 && self.isHistoryShortOfMemory != false
+                if hasIsHistoryShortOfMemory { tags += 1 }
                 writer.tagCount(tags)
                 if hasHistoryRetentionMs {
                     let mark = writer.beginTag(10000)
@@ -195,6 +201,11 @@ extension OffsetFetchResponse {
                     let mark = writer.beginTag(10001)
                     writer.arrayCount(self.history.count, flexible)
                     for index in self.history.indices { self.history[index].write(to: &writer, version: version) }
+                    writer.endTag(mark)
+                }
+                if hasIsHistoryShortOfMemory {
+                    let mark = writer.beginTag(10002)
+                    writer.bool(self.isHistoryShortOfMemory)
                     writer.endTag(mark)
                 }
             }
@@ -310,7 +321,7 @@ extension OffsetFetchResponse {
             if version >= 8 { self.user = try reader.string(flexible) }
             if version >= 8 { self.isIncomplete = try reader.bool() }
             if version >= 8 {
-                let topicsCount = try reader.arrayCount(flexible, wireBytes: 3, memoryBytes: MemoryLayout<HistoryTopic>.stride)
+                let topicsCount = try reader.arrayCount(flexible, wireBytes: 4, memoryBytes: MemoryLayout<HistoryTopic>.stride)
                 self.topics.reserveCapacity(topicsCount)
                 for _ in 0..<topicsCount { self.topics.append(try HistoryTopic(from: &reader, version: version)) }
             }
@@ -341,6 +352,8 @@ extension OffsetFetchResponse {
         /// v8+.
         public var name: String = ""
         /// v8+.
+        public var isDeleted: Bool = false
+        /// v8+.
         public var partitions: [HistoryPartition] = []
 
         public init() {}
@@ -348,6 +361,7 @@ extension OffsetFetchResponse {
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             let flexible = version >= 6
             if version >= 8 { self.name = try reader.string(flexible) }
+            if version >= 8 { self.isDeleted = try reader.bool() }
             if version >= 8 {
                 let partitionsCount = try reader.arrayCount(flexible, wireBytes: 30, memoryBytes: MemoryLayout<HistoryPartition>.stride)
                 self.partitions.reserveCapacity(partitionsCount)
@@ -359,6 +373,7 @@ extension OffsetFetchResponse {
         public func write(to writer: inout WireWriter, version: Int16) {
             let flexible = version >= 6
             if version >= 8 { writer.string(self.name, flexible) }
+            if version >= 8 { writer.bool(self.isDeleted) }
             if version >= 8 {
                 writer.arrayCount(self.partitions.count, flexible)
                 for index in self.partitions.indices { self.partitions[index].write(to: &writer, version: version) }

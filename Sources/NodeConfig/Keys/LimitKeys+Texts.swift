@@ -127,6 +127,10 @@ extension LimitKeys {
         "limits.groups.history-interval-ms": """
         How often the offsets of a group that commits are sampled for its offset history.
         """,
+        "limits.groups.history-reserve-bytes": """
+        Bytes per shard that keep the offsets of deleted groups while the coordinator has no spare memory. At the limit the \
+        oldest deletions are dropped. A group that needs more than half of it leaves no offset history.
+        """,
         "limits.groups.history-samples-max": """
         Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
         """,

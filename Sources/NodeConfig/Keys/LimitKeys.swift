@@ -66,6 +66,7 @@ package enum LimitKeys {
         "limits.groups.history-samples-max": .count(\.groups.historySamplesMax),
         "limits.groups.history-events-max": .count(\.groups.historyEventsMax),
         "limits.groups.history-bytes-max": .bytes(\.groups.historyBytesMax),
+        "limits.groups.history-reserve-bytes": .bytes(\.groups.historyReserveBytes),
         "limits.groups.parked-max": .count(\.groups.parkedMax),
         "limits.groups.group-metadata-bytes-max": .bytes(\.groups.groupMetadataBytesMax),
         "limits.groups.pending-await-max-ms": .duration(\.groups.pendingAwaitMax),
