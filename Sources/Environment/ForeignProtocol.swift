@@ -19,6 +19,6 @@ package enum ForeignProtocol: Hashable, Sendable {
     /// What to log about a PROXY protocol header on a listener that does not expect one.
     package static func unexpectedProxyHeader(version: Int) -> String {
         "it sent a PROXY protocol v\(version) header, which this listener does not expect: "
-            + "name the listener in the setting proxy-protocol, or turn the header off in the load balancer"
+            + "add the listener to proxy.protocol.listeners, or turn the header off in the load balancer"
     }
 }

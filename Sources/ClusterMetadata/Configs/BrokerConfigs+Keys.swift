@@ -25,6 +25,12 @@ extension BrokerConfigs {
     package static let listenerSecurityProtocolMap = start(
         "listener.security.protocol.map", .string, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
         "The security protocol of each listener, as NAME:PROTOCOL. Required for listeners with names other than PLAINTEXT and SSL.")
+    package static let proxyProtocolListeners = start(
+        "proxy.protocol.listeners", .list, "",
+        "The listeners on which every connection must begin with a PROXY protocol header, v1 or v2, that gives the client's address.")
+    package static let proxyProtocolTrustedAddresses = start(
+        "proxy.protocol.trusted.addresses", .list, "",
+        "The addresses and ranges, such as 10.0.0.0/8, of the proxies that may connect to proxy.protocol.listeners. Empty allows all.")
     package static let logDir = start("log.dir", .string, nil, "The data directory of this node.")
     /// Kafka's type is a list, but the value is read as one path, which may contain a comma.
     package static let logDirs = start(

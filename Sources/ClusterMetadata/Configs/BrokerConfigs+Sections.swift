@@ -18,7 +18,7 @@ extension BrokerConfigs {
     private static let identity: [ConfigDefinition] = [
         nodeID.definition, brokerID.definition, brokerRack.definition, replicaSelectorClass.definition, listeners.definition,
         advertisedListeners.definition, listenerSecurityProtocolMap.definition, logDir.definition, logDirs.definition, nodeState.definition,
-        nodeAllowLowerFaultTolerance.definition,
+        nodeAllowLowerFaultTolerance.definition, proxyProtocolListeners.definition, proxyProtocolTrustedAddresses.definition,
     ]
 
     private static let tls: [ConfigDefinition] = [
