@@ -50,6 +50,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let sharedRolls = FeatureLevel(10)
     /// Nodes report the latency of their disks to each other. An older node would log a warning for each report.
     public static let diskReports = FeatureLevel(10)
+    /// Nodes forward the requests of single-address listeners to each other, over a third connection.
+    public static let forwarding = FeatureLevel(10)
     /// The archive has a manifest and an owner.
     public static let archiveManifest = FeatureLevel(10)
     /// Consumer groups can use server-side assignment (KIP-848).

@@ -2,6 +2,8 @@
 public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var rawValue: Int32
     public init(_ rawValue: Int32) { self.rawValue = rawValue }
+    /// The id of the one broker that clients see on a single-address listener. It stands for the whole cluster.
+    public static let singleAddress = NodeID(1_000_000)
     public static func < (a: NodeID, b: NodeID) -> Bool { a.rawValue < b.rawValue }
     public var description: String { "\(rawValue)" }
 }

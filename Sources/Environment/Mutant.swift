@@ -237,6 +237,12 @@ public enum Mutant: String, CaseIterable, Sendable {
     case slowDiskKeepsLeadership
     /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.
     case erasedJournalFileRecycled
+    /// A forwarded batch goes to a new leader at once, ahead of the earlier batches that wait for a retry.
+    case forwardedBatchOvertakes
+    /// A forwarded batch without a producer id is sent again although its first attempt may have been appended.
+    case forwardedBatchRepeated
+    /// The node that serves a forwarded request takes its client for anonymous.
+    case forwardedPrincipalLost
     /// In the simulator: a paused node never learns that a client has disconnected.
     case disconnectLostWhilePaused
     /// In the simulator: the checkers compare replicas of deleted partitions.

@@ -59,6 +59,7 @@ extension PeerNote {
     fileprivate var byteEstimate: Int {
         switch self {
         case .leaders(let leaders): 8 + 20 * leaders.count
+        case .forwarded(let packet): packet.messages.reduce(48) { $0 + $1.byteEstimate }
         case .request(_, let bytes), .answer(_, let bytes): 16 + bytes.readableBytes
         }
     }

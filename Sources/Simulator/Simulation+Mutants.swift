@@ -14,6 +14,8 @@ extension Simulation {
             false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
+        // `SingleAddressTests` catches these.
+        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost: false
         // `LeaseTests` and `CatchUpTests` catch these.
         case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
         // Scripted regression tests catch these.

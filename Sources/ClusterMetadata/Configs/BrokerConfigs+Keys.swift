@@ -22,6 +22,10 @@ extension BrokerConfigs {
     package static let advertisedListeners = start(
         "advertised.listeners", .list, nil,
         "The addresses that this node advertises to clients, as NAME://HOST:PORT. Defaults to its listeners.")
+    package static let singleAddressListeners = start(
+        "single.address.listeners", .list, nil,
+        "The listeners on which every node serves every request, so that the whole cluster can be behind one address, such as a load balancer's."
+    )
     package static let listenerSecurityProtocolMap = start(
         "listener.security.protocol.map", .string, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
         "The security protocol of each listener, as NAME:PROTOCOL. Required for listeners with names other than PLAINTEXT and SSL.")

@@ -17,7 +17,8 @@ extension BrokerConfigs {
 
     private static let identity: [ConfigDefinition] = [
         nodeID.definition, brokerID.definition, brokerRack.definition, replicaSelectorClass.definition, listeners.definition,
-        advertisedListeners.definition, listenerSecurityProtocolMap.definition, logDir.definition, logDirs.definition, nodeState.definition,
+        advertisedListeners.definition, singleAddressListeners.definition, listenerSecurityProtocolMap.definition, logDir.definition,
+        logDirs.definition, nodeState.definition,
         nodeAllowLowerFaultTolerance.definition,
     ]
 

@@ -18,6 +18,7 @@ public struct Limits: Sendable {
     /// The longest that a partition's records wait for SeaweedMQ without any progress before the node reports `publishing_stalled`.
     public var publishingStallMax: Duration = .seconds(120)
     public var peers = PeerLimits()
+    public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()
 
     public init() {}

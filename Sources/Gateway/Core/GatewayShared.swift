@@ -31,6 +31,7 @@ package final class GatewayShared: Sendable {
     /// The SASL settings of the listeners that use SASL.
     let logins: [ListenerName: LoginRules]
     let failedLogins = FailedLogins()
+    private let singleAddressListeners: Set<ListenerName>
     /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
     let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
@@ -64,6 +65,8 @@ package final class GatewayShared: Sendable {
         self.peerClient = peerClient
         self.staticConfigs = staticConfigs
         self.logins = logins
+        self.singleAddressListeners = Set(
+            BrokerConfigs.singleAddressListeners.value(in: staticConfigs).map { ListenerName($0.uppercased()) })
         self.authorization = authorization
         self.security = security
         self.tokens = TokenRules(staticConfigs)
@@ -85,6 +88,9 @@ package final class GatewayShared: Sendable {
     private static func quotaWindow(_ settings: [String: String]) -> Duration {
         BrokerConfigs.quotaWindowSize.value(in: settings) * max(1, BrokerConfigs.quotaWindowNum.value(in: settings) - 1)
     }
+
+    /// Whether this node serves every request that arrives on the listener, and forwards it where needed.
+    package func isSingleAddress(_ listener: ListenerName) -> Bool { singleAddressListeners.contains(listener) }
 
     /// The broker settings that are in force on this node.
     func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: node, in: image, staticConfigs: staticConfigs) }

@@ -35,6 +35,7 @@ extension Node {
             for note in leaders { gateway.leaders.announce(note.group, LeaderTable.Leader(node: note.leader, term: note.term)) }
         case .request(let number, let bytes): handleRequest(bytes, number: number, from: peer)
         case .answer(let number, let bytes): handleResponse(bytes, number: number)
+        case .forwarded: break
         }
     }
 

@@ -59,6 +59,8 @@ extension PeerFrame.Lane: PeerCoded {
             self = .control
         case 1:
             self = .bulk
+        case 2:
+            self = .forwarding
         case let number: throw .invalidMarker(number)
         }
     }
@@ -69,6 +71,8 @@ extension PeerFrame.Lane: PeerCoded {
             writer.int8(0)
         case .bulk:
             writer.int8(1)
+        case .forwarding:
+            writer.int8(2)
         }
     }
 }
@@ -100,6 +104,9 @@ extension PeerNote: PeerCoded {
             let number = try UInt64(from: &reader, version: version)
             let bytes = try ByteBuffer(from: &reader, version: version)
             self = .answer(number: number, bytes)
+        case 3:
+            let packet = try ForwardingPacket(from: &reader, version: version)
+            self = .forwarded(packet)
         case let number: throw .invalidMarker(number)
         }
     }
@@ -117,6 +124,9 @@ extension PeerNote: PeerCoded {
             writer.int8(2)
             number.write(to: &writer, version: version)
             bytes.write(to: &writer, version: version)
+        case .forwarded(let packet):
+            writer.int8(3)
+            packet.write(to: &writer, version: version)
         }
     }
 }
@@ -133,5 +143,123 @@ extension LeaderNote: PeerCoded {
         self.group.write(to: &writer, version: version)
         self.leader.write(to: &writer, version: version)
         self.term.write(to: &writer, version: version)
+    }
+}
+
+extension ForwardingPacket: PeerCoded {
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        let isFromEntry = try Bool(from: &reader, version: version)
+        let core = try Int(from: &reader, version: version)
+        let link = try UInt64(from: &reader, version: version)
+        let token = try UInt64(from: &reader, version: version)
+        let signal = try ForwardingPacket.Signal(from: &reader, version: version)
+        let acknowledged = try UInt64(from: &reader, version: version)
+        let first = try UInt64(from: &reader, version: version)
+        let messages = try [ForwardingMessage](from: &reader, version: version)
+        self.init(
+            isFromEntry: isFromEntry, core: core, link: link, token: token, signal: signal, acknowledged: acknowledged, first: first,
+            messages: messages)
+    }
+
+    func write(to writer: inout WireWriter, version: Int16) {
+        self.isFromEntry.write(to: &writer, version: version)
+        self.core.write(to: &writer, version: version)
+        self.link.write(to: &writer, version: version)
+        self.token.write(to: &writer, version: version)
+        self.signal.write(to: &writer, version: version)
+        self.acknowledged.write(to: &writer, version: version)
+        self.first.write(to: &writer, version: version)
+        self.messages.write(to: &writer, version: version)
+    }
+}
+
+extension ForwardingPacket.Signal: PeerCoded {
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        switch try reader.int8() {
+        case 0:
+            self = .plain
+        case 1:
+            self = .probe
+        case 2:
+            self = .gap
+        case 3:
+            self = .reset
+        case let number: throw .invalidMarker(number)
+        }
+    }
+
+    func write(to writer: inout WireWriter, version: Int16) {
+        switch self {
+        case .plain:
+            writer.int8(0)
+        case .probe:
+            writer.int8(1)
+        case .gap:
+            writer.int8(2)
+        case .reset:
+            writer.int8(3)
+        }
+    }
+}
+
+extension ForwardingMessage: PeerCoded {
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        switch try reader.int8() {
+        case 0:
+            let channel = try UInt64(from: &reader, version: version)
+            let client = try ForwardedClient(from: &reader, version: version)
+            self = .open(channel: channel, client)
+        case 1:
+            let channel = try UInt64(from: &reader, version: version)
+            let bytes = try ByteBuffer(from: &reader, version: version)
+            self = .data(channel: channel, bytes)
+        case 2:
+            let channel = try UInt64(from: &reader, version: version)
+            let isByClient = try Bool(from: &reader, version: version)
+            let hasFetched = try Bool(from: &reader, version: version)
+            self = .close(channel: channel, isByClient: isByClient, hasFetched: hasFetched)
+        case let number: throw .invalidMarker(number)
+        }
+    }
+
+    func write(to writer: inout WireWriter, version: Int16) {
+        switch self {
+        case .open(let channel, let client):
+            writer.int8(0)
+            channel.write(to: &writer, version: version)
+            client.write(to: &writer, version: version)
+        case .data(let channel, let bytes):
+            writer.int8(1)
+            channel.write(to: &writer, version: version)
+            bytes.write(to: &writer, version: version)
+        case .close(let channel, let isByClient, let hasFetched):
+            writer.int8(2)
+            channel.write(to: &writer, version: version)
+            isByClient.write(to: &writer, version: version)
+            hasFetched.write(to: &writer, version: version)
+        }
+    }
+}
+
+extension ForwardedClient: PeerCoded {
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        let remote = try String(from: &reader, version: version)
+        let listener = try String(from: &reader, version: version)
+        let principalType = try String(from: &reader, version: version)
+        let principalName = try String(from: &reader, version: version)
+        let softwareName = try String(from: &reader, version: version)
+        let softwareVersion = try String(from: &reader, version: version)
+        self.init(
+            remote: remote, listener: listener, principalType: principalType, principalName: principalName, softwareName: softwareName,
+            softwareVersion: softwareVersion)
+    }
+
+    func write(to writer: inout WireWriter, version: Int16) {
+        self.remote.write(to: &writer, version: version)
+        self.listener.write(to: &writer, version: version)
+        self.principalType.write(to: &writer, version: version)
+        self.principalName.write(to: &writer, version: version)
+        self.softwareName.write(to: &writer, version: version)
+        self.softwareVersion.write(to: &writer, version: version)
     }
 }

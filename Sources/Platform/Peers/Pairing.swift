@@ -1,12 +1,12 @@
 import Environment
 import Replication
 
-/// The state machine for the connections to one peer: at most one control and one bulk connection. ``PeerHub`` performs its actions.
+/// The state machine for the connections to one peer: at most one connection for each lane. ``PeerHub`` performs its actions.
 ///
 /// Both nodes dial while there is no control connection. They connect as long as either can reach the other, and reconnect immediately
 /// after a restart. If this yields two control connections, the node with the lower id chooses the first, and chooses another when that one
-/// ends. The node that dialled the chosen connection also dials the bulk connection, and redials it after a failure. When the control
-/// connection ends, the bulk connection is closed too.
+/// ends. The node that dialled the chosen connection also dials the other connections, and redials them after a failure. When the control
+/// connection ends, they are closed too.
 struct Pairing {
     enum Action: Hashable {
         case dial(PeerFrame.Lane, link: UInt64)
@@ -37,11 +37,15 @@ struct Pairing {
     private(set) var isDialling = false
     private(set) var actions: [Action] = []
     private var control: Control?
-    private var bulk: Int?
+    /// The connections of the other lanes.
+    private var others: [PeerFrame.Lane: Int] = [:]
+    /// The other lanes that this node dials.
+    private var otherLanes: [PeerFrame.Lane] = [.bulk]
     /// Connections that have completed the handshake but are not chosen: at most one dialled by each node.
     private var candidates: [Control] = []
     private var controlDial: Redial
     private var bulkDial: Redial
+    private var forwardingDial: Redial
     private var random: SeededRandom
 
     init(choosesHere: Bool, limits: PeerLimits, random: SeededRandom) {
@@ -49,6 +53,7 @@ struct Pairing {
         self.random = random
         controlDial = Redial(limits)
         bulkDial = Redial(limits)
+        forwardingDial = Redial(limits)
     }
 
     /// There is no connection and no candidate, and this node does not dial the peer.
@@ -66,15 +71,40 @@ struct Pairing {
         dial()
     }
 
+    /// Starts dialling the forwarding connection. Call it once all nodes support it, because an older node rejects its handshake.
+    mutating func enableForwarding() {
+        otherLanes = [.bulk, .forwarding]
+        dial()
+    }
+
+    private subscript(redial lane: PeerFrame.Lane) -> Redial {
+        get {
+            switch lane {
+            case .control: controlDial
+            case .bulk: bulkDial
+            case .forwarding: forwardingDial
+            }
+        }
+        set {
+            switch lane {
+            case .control: controlDial = newValue
+            case .bulk: bulkDial = newValue
+            case .forwarding: forwardingDial = newValue
+            }
+        }
+    }
+
     /// Called when the backoff before the next attempt has elapsed.
     mutating func due(_ lane: PeerFrame.Lane) {
-        if lane == .control { controlDial.due() } else { bulkDial.due() }
+        self[redial: lane].due()
         dial()
     }
 
     /// Called when a connection attempt ends before the peer's handshake.
     mutating func failed(_ lane: PeerFrame.Lane) {
-        let pause = lane == .control ? controlDial.failed(using: &random) : bulkDial.failed(using: &random)
+        var redial = self[redial: lane]
+        let pause = redial.failed(using: &random)
+        self[redial: lane] = redial
         actions.append(.pause(lane, pause))
     }
 
@@ -93,18 +123,18 @@ struct Pairing {
             candidates.append(connection)
             guard choosesHere else { return }
             if let control { actions.append(.probe(control.id)) } else { choose(connection, at: now) }
-        case .bulk:
-            if isDialled { bulkDial.succeeded() }
-            // The bulk connection can arrive before the `chosen` message on its control connection.
+        case .bulk, .forwarding:
+            if isDialled { self[redial: lane].succeeded() }
+            // This connection can arrive before the `chosen` message on its control connection.
             if !choosesHere, let chosen = candidates.first(where: { $0.link == link }) { choose(chosen, at: now) }
             guard control?.link == link else {
                 actions.append(.close(id))
                 return dial()
             }
-            if let bulk { actions.append(.close(bulk)) }
-            bulk = id
-            bulkDial.began(at: now)
-            actions += [.open(id, .bulk), .joined]
+            if let old = others.updateValue(id, forKey: lane) { actions.append(.close(old)) }
+            self[redial: lane].began(at: now)
+            actions.append(.open(id, lane))
+            if lane == .bulk { actions.append(.joined) }
         }
     }
 
@@ -119,9 +149,11 @@ struct Pairing {
             part()
             if let pause = controlDial.ended(at: now, using: &random) { actions.append(.pause(.control, pause)) }
             if choosesHere, let next = candidates.last { choose(next, at: now) }
-        } else if bulk == id {
-            bulk = nil
-            if let pause = bulkDial.ended(at: now, using: &random) { actions.append(.pause(.bulk, pause)) }
+        } else if let lane = others.first(where: { $0.value == id })?.key {
+            others[lane] = nil
+            var redial = self[redial: lane]
+            if let pause = redial.ended(at: now, using: &random) { actions.append(.pause(lane, pause)) }
+            self[redial: lane] = redial
         } else if let index = candidates.firstIndex(where: { $0.id == id }) {
             if candidates.remove(at: index).isDialled { failed(.control) }
         }
@@ -138,11 +170,11 @@ struct Pairing {
         dial()
     }
 
-    /// Closes the control and the bulk connection.
+    /// Closes the connections of all lanes.
     private mutating func part() {
-        for id in [control?.id, bulk] { if let id { actions.append(.close(id)) } }
+        for id in [control?.id, others[.bulk], others[.forwarding]] { if let id { actions.append(.close(id)) } }
         control = nil
-        bulk = nil
+        others = [:]
         actions.append(.parted)
     }
 
@@ -151,6 +183,9 @@ struct Pairing {
         if isDialling, control == nil, candidates.isEmpty, controlDial.begin() {
             actions.append(.dial(.control, link: random.next()))
         }
-        if let control, control.isDialled, bulk == nil, bulkDial.begin() { actions.append(.dial(.bulk, link: control.link)) }
+        guard let control, control.isDialled else { return }
+        for lane in otherLanes where others[lane] == nil {
+            if self[redial: lane].begin() { actions.append(.dial(lane, link: control.link)) }
+        }
     }
 }

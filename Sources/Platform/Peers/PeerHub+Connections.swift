@@ -64,6 +64,7 @@ extension PeerHub {
     func know(_ node: NodeID) {
         guard peers[node] == nil else { return }
         peers[node] = Peer(pairing: Pairing(choosesHere: own.voter.node < node, limits: limits, random: random.fork()))
+        if features.level >= .forwarding { peers[node]?.pairing.enableForwarding() }
     }
 
     // MARK: Connecting

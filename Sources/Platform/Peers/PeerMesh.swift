@@ -5,7 +5,7 @@ package import PeerProtocol
 package import Replication
 import Synchronization
 
-/// The connections between this node and its peers: a control and a bulk connection per peer, all on one dedicated thread.
+/// The connections between this node and its peers: one for each peer and lane, all on one dedicated thread.
 ///
 /// Create it first, pass it to the node as its ``PeerLinks``, then call ``start(as:events:)``. It dials every peer whose address it knows,
 /// and retries while the peer is down. It also accepts connections from nodes whose address it does not know. Frames sent to a disconnected
@@ -100,7 +100,7 @@ package final class PeerMesh: PeerLinks {
     /// Updates this node's introduction, and sends it to all current and future peers.
     package func introduce(_ own: PeerIntroduction) { post { $0.introduce(own) } }
 
-    package func agreed(featureLevel: FeatureLevel) { post { $0.features.level = featureLevel } }
+    package func agreed(featureLevel: FeatureLevel) { post { $0.agreed(featureLevel: featureLevel) } }
 
     /// Adds a peer or updates its address, and keeps a connection to it.
     package func connect(to peer: PeerAddress) { post { $0.connect(to: peer) } }

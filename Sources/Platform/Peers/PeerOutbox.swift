@@ -2,7 +2,7 @@ import Environment
 import Replication
 import Synchronization
 
-/// Outgoing frames between the cores and the sockets: one queue per peer and lane (control or bulk), bounded in bytes. Thread-safe.
+/// Outgoing frames between the cores and the sockets: one queue per peer and lane, bounded in bytes. Thread-safe.
 final class PeerOutbox: Sendable {
     struct Key: Hashable {
         var node: NodeID

@@ -14,12 +14,14 @@ public struct PeerFrame: Sendable {
         }
     }
 
-    /// Each pair of nodes has two connections, so that votes and commits never queue behind large messages.
+    /// Each pair of nodes has several connections, so that votes and commits never queue behind large messages.
     public enum Lane: UInt8, Sendable, CaseIterable {
         /// Votes, heartbeats, responses, entries of metadata and coordinators, and requests between nodes.
         case control
         /// Entries of partitions, snapshots.
         case bulk
+        /// Client requests that one node forwards to another, and their responses. It exists from ``FeatureLevel/forwarding`` on.
+        case forwarding
     }
 
     public var lane: Lane
@@ -27,7 +29,7 @@ public struct PeerFrame: Sendable {
     public var messages: [Message]
     /// Snapshot requests and responses. Bulk only.
     public var snapshots: [SnapshotMessage]
-    /// Node-level messages. Control only.
+    /// Node-level messages. Control only, except for ``PeerNote/forwarded(_:)``.
     public var notes: [PeerNote]
 
     public init(_ lane: Lane = .control, messages: [Message] = [], snapshots: [SnapshotMessage] = [], notes: [PeerNote] = []) {
@@ -46,6 +48,8 @@ public enum PeerNote: Sendable {
     case request(number: UInt64, ByteBuffer)
     /// The response to the request with this number.
     case answer(number: UInt64, ByteBuffer)
+    /// Forwarding lane only.
+    case forwarded(ForwardingPacket)
 }
 
 /// A group's leader and its term.

@@ -13,6 +13,7 @@ extension PeerNote {
     fileprivate var summary: String {
         switch self {
         case .leaders(let leaders): "leaders of \(leaders.count) groups"
+        case .forwarded(let packet): "\(packet.messages.count) forwarded messages from \(packet.first), \(packet.signal)"
         case .request(let number, let bytes): "question \(number), \(bytes.readableBytes) bytes"
         case .answer(let number, let bytes): "answer \(number), \(bytes.readableBytes) bytes"
         }

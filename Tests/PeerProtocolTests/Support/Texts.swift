@@ -32,6 +32,7 @@ enum Texts {
     private static func text(_ note: PeerNote) -> String {
         switch note {
         case .leaders(let leaders): "\(leaders)"
+        case .forwarded(let packet): "\(packet)"
         case .request(let number, let bytes): "request \(number) \(hex(bytes))"
         case .answer(let number, let bytes): "answer \(number) \(hex(bytes))"
         }

@@ -16,7 +16,7 @@ import Testing
         for peer in all { try await peer.wait(for: "both others") { Set($0.connected).count == 2 } }
         for peer in all {
             for other in all where other !== peer {
-                for lane in PeerFrame.Lane.allCases { peer.say(0..<10, lane, to: other.node) }
+                for lane in [PeerFrame.Lane.control, .bulk] { peer.say(0..<10, lane, to: other.node) }
             }
         }
         for peer in all {
@@ -51,7 +51,7 @@ import Testing
         }
         for (from, to) in [(first, second), (second, first)] {
             try await to.wait(for: "all frames") { heard in heard.numbers.values.reduce(0) { $0 + $1.count } == 10_000 }
-            for lane in PeerFrame.Lane.allCases { #expect(to.numbers(from: from.node, lane) == Array(0..<5000), "\(lane)") }
+            for lane in [PeerFrame.Lane.control, .bulk] { #expect(to.numbers(from: from.node, lane) == Array(0..<5000), "\(lane)") }
         }
         try await first.mesh.stop()
         try await second.mesh.stop()
