@@ -40,6 +40,12 @@ extension LimitKeys {
         Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold little \
         of it.
         """,
+        "limits.connections.proxy-header-bytes-max": """
+        Bytes of one PROXY protocol header, with its extensions. A longer one closes the connection.
+        """,
+        "limits.connections.proxy-header-max-ms": """
+        A connection whose PROXY protocol header takes longer than this to arrive is closed.
+        """,
         "limits.connections.request-answer-bytes-max": """
         Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or \
         producers. Entries that do not fit are rejected (`POLICY_VIOLATION`).
@@ -126,6 +132,10 @@ extension LimitKeys {
         """,
         "limits.groups.history-interval-ms": """
         How often the offsets of a group that commits are sampled for its offset history.
+        """,
+        "limits.groups.history-reserve-bytes": """
+        Bytes per shard that keep the offsets of deleted groups while the coordinator has no spare memory. At the limit the \
+        oldest deletions are dropped. A group that needs more than half of it leaves no offset history.
         """,
         "limits.groups.history-samples-max": """
         Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
