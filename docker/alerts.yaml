@@ -99,7 +99,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletArchiveNotOwned
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced|archive_ahead"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -153,7 +153,7 @@ groups:
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends",
-            kind!~"archive_not_owned|archive_misplaced|archive_incomplete|recovery_point_stalled|publishing_stalled",
+            kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|security_differs|anonymous_super_user"
           }) > 0
         for: 5m

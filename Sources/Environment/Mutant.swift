@@ -150,6 +150,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case archiveDelayRestarted
     /// A new leader does not write the lost pages of a partition's manifest again.
     case lostManifestPageKept
+    /// A cluster that was started from a backup counts as the archive's owner, although the original has moved the mark since.
+    case archiveMarkIgnored
+    /// A leader overwrites a partition's manifest that names objects which it does not know.
+    case newerManifestOverwritten
+    /// A new owner deletes its predecessor's objects and manifests at once, so that the restore cannot be repeated.
+    case inheritedObjectsDeletedAtOnce
+    /// A leader deletes merged objects at once, although a rehearsal still reads them.
+    case replacedObjectsDeletedAtOnce
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
     /// A restore keeps the transactions that committed after the recovery point.

@@ -11,6 +11,7 @@ public struct NodeProblem: Sendable, Equatable {
         case erasureOverdue = "erasure_overdue"
         case archiveNotOwned = "archive_not_owned"
         case archiveMisplaced = "archive_misplaced"
+        case archiveAhead = "archive_ahead"
         case publishingStalled = "publishing_stalled"
     }
 

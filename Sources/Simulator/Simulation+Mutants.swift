@@ -10,7 +10,8 @@ extension Simulation {
         case .repairRevivesRecords, .compactionPassesRecoveryPoint: false
         // `ArchiveOwnerTests` and `ArchiveUploadTests` catch these.
         case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
-            .archiveDelayRestarted, .lostManifestPageKept:
+            .archiveDelayRestarted, .lostManifestPageKept, .archiveMarkIgnored, .newerManifestOverwritten, .inheritedObjectsDeletedAtOnce,
+            .replacedObjectsDeletedAtOnce:
             false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false

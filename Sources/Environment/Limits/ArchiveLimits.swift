@@ -14,6 +14,10 @@ public struct ArchiveLimits: Sendable {
     public var manifestPageObjects = 512
     /// Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
     public var mergeObjectsMin = 32
+    /// How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can be repeated.
+    public var keepInherited: Duration = .seconds(7 * 86_400)
+    /// How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can finish.
+    public var keepReplaced: Duration = .seconds(86_400)
     /// Objects that one job deletes. The rest wait for the next job, so that uploads get their turn.
     public var removalsMax = 64
     /// How long after a topic's deletion its objects are looked for a second time, to find uploads that were still running.

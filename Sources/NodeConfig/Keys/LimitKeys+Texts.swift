@@ -15,6 +15,14 @@ extension LimitKeys {
         The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines \
         are lost.
         """,
+        "limits.archive.keep-inherited-ms": """
+        How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can \
+        be repeated.
+        """,
+        "limits.archive.keep-replaced-ms": """
+        How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can \
+        finish.
+        """,
         "limits.archive.merge-objects-min": """
         Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
         """,

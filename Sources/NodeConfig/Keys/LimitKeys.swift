@@ -29,6 +29,8 @@ package enum LimitKeys {
         "limits.raft.in-flight-appends-max": .count(\.raft.inFlightAppendsMax),
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
+        "limits.archive.keep-inherited-ms": .duration(\.archive.keepInherited),
+        "limits.archive.keep-replaced-ms": .duration(\.archive.keepReplaced),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
         "limits.archive.merge-objects-min": .count(\.archive.mergeObjectsMin),
         "limits.archive.stop-flush-max-ms": .duration(\.archive.stopFlushMax),
