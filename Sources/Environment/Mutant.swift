@@ -150,6 +150,14 @@ public enum Mutant: String, CaseIterable, Sendable {
     case archiveDelayRestarted
     /// A new leader does not write the lost pages of a partition's manifest again.
     case lostManifestPageKept
+    /// A cluster that was started from a backup counts as the archive's owner, although the original has moved the mark since.
+    case archiveMarkIgnored
+    /// A leader overwrites a partition's manifest that names objects which it does not know.
+    case newerManifestOverwritten
+    /// A new owner deletes its predecessor's objects and manifests at once, so that the restore cannot be repeated.
+    case inheritedObjectsDeletedAtOnce
+    /// A leader deletes merged objects at once, although a rehearsal still reads them.
+    case replacedObjectsDeletedAtOnce
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
     /// A restore keeps the transactions that committed after the recovery point.
@@ -237,6 +245,12 @@ public enum Mutant: String, CaseIterable, Sendable {
     case slowDiskKeepsLeadership
     /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.
     case erasedJournalFileRecycled
+    /// A forwarded batch goes to a new leader at once, ahead of the earlier batches that wait for a retry.
+    case forwardedBatchOvertakes
+    /// A forwarded batch without a producer id is sent again although its first attempt may have been appended.
+    case forwardedBatchRepeated
+    /// The node that serves a forwarded request takes its client for anonymous.
+    case forwardedPrincipalLost
     /// In the simulator: a paused node never learns that a client has disconnected.
     case disconnectLostWhilePaused
     /// In the simulator: the checkers compare replicas of deleted partitions.

@@ -17,14 +17,15 @@ extension BrokerConfigs {
 
     private static let identity: [ConfigDefinition] = [
         nodeID.definition, brokerID.definition, brokerRack.definition, replicaSelectorClass.definition, listeners.definition,
-        advertisedListeners.definition, listenerSecurityProtocolMap.definition, logDir.definition, logDirs.definition, nodeState.definition,
-        nodeAllowLowerFaultTolerance.definition,
+        advertisedListeners.definition, singleAddressListeners.definition, listenerSecurityProtocolMap.definition, logDir.definition,
+        logDirs.definition, nodeState.definition,
+        nodeAllowLowerFaultTolerance.definition, proxyProtocolListeners.definition, proxyProtocolTrustedAddresses.definition,
     ]
 
     private static let tls: [ConfigDefinition] = [
         sslKeystoreLocation.definition, sslTruststoreLocation.definition, sslKeyPassword.definition, sslClientAuth.definition,
         sslEnabledProtocols.definition, sslCipherSuites.definition, sslPrincipalMappingRules.definition, sslKeystoreType.definition,
-        sslTruststoreType.definition,
+        sslTruststoreType.definition, sslKeystorePassword.definition, sslTruststorePassword.definition,
     ]
 
     private static let authentication: [ConfigDefinition] = [

@@ -32,7 +32,7 @@ final class NodeRegistration: CoreService {
         let node = context.node
         let record = node.record
         let registration = Registration(of: node)
-        let isCurrent = controller.image.nodes[record.id] == record && registration.commands(for: controller.image).isEmpty
+        let isCurrent = record.registration(in: controller.image).isEmpty && registration.commands(for: controller.image).isEmpty
         guard !node.hasCaughtUp || !isCurrent else { return }
         guard !controller.image.wasRemoved(record.id) else {
             if state != .removed {
@@ -51,7 +51,7 @@ final class NodeRegistration: CoreService {
             guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
                 return MetadataDecision([], ())
             }
-            let commands: [MetadataCommand] = image.nodes[record.id] == record ? [] : [.registerNode(record)]
+            let commands = record.registration(in: image)
             var next = image
             for command in commands { next.replay(command) }
             return MetadataDecision(commands + registration.commands(for: next), ())
@@ -67,18 +67,18 @@ final class NodeRegistration: CoreService {
 struct Registration {
     private let node: NodeID
     private let security: NodeSecurity?
-    private let firstUser: FirstUser?
+    private let firstUsers: [FirstUser]
 
     init(of node: Node) {
         self.node = node.configuration.id
         security = node.gateway.security
-        firstUser = node.awaitsFirstUser ? node.configuration.firstUser : nil
+        firstUsers = node.awaitsFirstUser ? node.configuration.firstUsers : []
     }
 
     /// The commands that are still missing from the image.
     func commands(for image: MetadataImage) -> [MetadataCommand] {
         guard image.nodes[node] != nil else { return [] }
         let registration = security.flatMap { image.registration(of: $0, on: node) }
-        return (registration.map { [$0] } ?? []) + (firstUser?.creation(in: image) ?? [])
+        return (registration.map { [$0] } ?? []) + firstUsers.flatMap { $0.creation(in: image) }
     }
 }

@@ -15,6 +15,14 @@ extension LimitKeys {
         The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines \
         are lost.
         """,
+        "limits.archive.keep-inherited-ms": """
+        How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can \
+        be repeated.
+        """,
+        "limits.archive.keep-replaced-ms": """
+        How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can \
+        finish.
+        """,
         "limits.archive.merge-objects-min": """
         Consecutive small objects of a partition that are merged into one. Fewer are left as they are.
         """,
@@ -39,6 +47,12 @@ extension LimitKeys {
         "limits.connections.node-request-bytes-in-flight-max": """
         Bytes of in-flight requests on all connections of a node. At the limit the node reads only from clients that hold little \
         of it.
+        """,
+        "limits.connections.proxy-header-bytes-max": """
+        Bytes of one PROXY protocol header, with its extensions. A longer one closes the connection.
+        """,
+        "limits.connections.proxy-header-max-ms": """
+        A connection whose PROXY protocol header takes longer than this to arrive is closed.
         """,
         "limits.connections.request-answer-bytes-max": """
         Bytes of one response that returns much data for each requested name: settings, group members, offset metadata or \
@@ -126,6 +140,10 @@ extension LimitKeys {
         """,
         "limits.groups.history-interval-ms": """
         How often the offsets of a group that commits are sampled for its offset history.
+        """,
+        "limits.groups.history-reserve-bytes": """
+        Bytes per shard that keep the offsets of deleted groups while the coordinator has no spare memory. At the limit the \
+        oldest deletions are dropped. A group that needs more than half of it leaves no offset history.
         """,
         "limits.groups.history-samples-max": """
         Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.

@@ -29,6 +29,8 @@ package enum LimitKeys {
         "limits.raft.in-flight-appends-max": .count(\.raft.inFlightAppendsMax),
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
+        "limits.archive.keep-inherited-ms": .duration(\.archive.keepInherited),
+        "limits.archive.keep-replaced-ms": .duration(\.archive.keepReplaced),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
         "limits.archive.merge-objects-min": .count(\.archive.mergeObjectsMin),
         "limits.archive.stop-flush-max-ms": .duration(\.archive.stopFlushMax),
@@ -66,6 +68,7 @@ package enum LimitKeys {
         "limits.groups.history-samples-max": .count(\.groups.historySamplesMax),
         "limits.groups.history-events-max": .count(\.groups.historyEventsMax),
         "limits.groups.history-bytes-max": .bytes(\.groups.historyBytesMax),
+        "limits.groups.history-reserve-bytes": .bytes(\.groups.historyReserveBytes),
         "limits.groups.parked-max": .count(\.groups.parkedMax),
         "limits.groups.group-metadata-bytes-max": .bytes(\.groups.groupMetadataBytesMax),
         "limits.groups.pending-await-max-ms": .duration(\.groups.pendingAwaitMax),
@@ -89,6 +92,8 @@ package enum LimitKeys {
         "limits.connections.stalled-frame-max-ms": .duration(\.connections.stalledFrameMax),
         "limits.connections.handshake-max-ms": .duration(\.connections.handshakeMax),
         "limits.connections.linger-max-ms": .duration(\.connections.lingerMax),
+        "limits.connections.proxy-header-max-ms": .duration(\.connections.proxyHeaderMax),
+        "limits.connections.proxy-header-bytes-max": .bytes(\.connections.proxyHeaderBytesMax),
     ]
 
     /// Descriptions of the defaults that depend on the machine.
