@@ -15,8 +15,7 @@ public struct Limits: Sendable {
     public var metadata = MetadataLimits()
     public var snapshots = SnapshotLimits()
     public var archive = ArchiveLimits()
-    /// The longest that a partition's records wait for SeaweedMQ without any progress before the node reports `publishing_stalled`.
-    public var publishingStallMax: Duration = .seconds(120)
+    public var seaweedmq = PublishingLimits()
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()

@@ -61,7 +61,7 @@ final class TopicPublisher: CoreService {
                 group: $0.group, name: "\($0.settings.topicName)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
                 failure: pauses[$0.group]?.reason)
         }
-        let problem = stalls.check(backlogs, limit: context.node.configuration.limits.publishingStallMax, at: now)
+        let problem = stalls.check(backlogs, limit: context.node.configuration.limits.seaweedmq.stallMax, at: now)
         context.node.problems.set("publishing on core \(context.index)", problem)
     }
 

@@ -22,8 +22,6 @@ struct LimitComments {
                 texts[LimitKeys.all[name] == nil ? name + "-ms" : name] = text
             }
         }
-        // SeaweedMQ has one limit, and no part of its own.
-        texts["limits.seaweedmq.stall-max-ms"] = comments["Limits"]?["publishingStallMax"]
         texts = texts.filter { LimitKeys.all[$0.key] != nil }
     }
 
