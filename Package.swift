@@ -138,7 +138,11 @@ let package = Package(
                 nioPosix, deque,
             ]),
         module(
-            "ClientListeners", ["Environment", "KafkaProtocol", "Storage", "Gateway", "NetworkErrors", "Platform", bytes, nioPosix, deque]),
+            "ClientListeners",
+            [
+                "Environment", "KafkaProtocol", "Authorization", "Storage", "Gateway", "NetworkErrors", "Platform", "CChecksums", bytes,
+                nioPosix, deque,
+            ]),
         module("TransportSecurity", ["Environment", "COpenSSL", bytes, nioSSL, nioTLS, deque]),
         module("HTTPFetch", ["Environment", "NetworkErrors", "TransportSecurity", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
@@ -286,7 +290,7 @@ let package = Package(
             "PlatformTests",
             [
                 "Platform", "ClientListeners", "Environment", "Gateway", "KafkaProtocol", "PeerProtocol", "Raft", "Replication", logging,
-                bytes, nioPosix, nioEmbedded,
+                "Authorization", bytes, nioPosix, nioEmbedded,
             ]),
         tests("TransportSecurityTests", ["HTTPFetch", "TransportSecurity", "Environment", bytes, nioSSL, nioPosix]),
     ],
