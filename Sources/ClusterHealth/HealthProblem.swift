@@ -25,6 +25,7 @@ package struct HealthProblem: Sendable, Equatable {
         package static let nodeDrained = Kind("node_drained")
         package static let nodeLeaving = Kind("node_leaving")
         package static let moveStuck = Kind("move_stuck")
+        package static let rebalanceStuck = Kind("rebalance_stuck")
         package static let diskFull = Kind("disk_full")
         package static let limitReached = Kind("limit_reached")
         package static let certificateEnds = Kind("certificate_ends")
@@ -47,6 +48,7 @@ package struct HealthProblem: Sendable, Equatable {
                 noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
                 staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
                 notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
+                rebalanceStuck,
             ] + NodeProblem.Kind.allCases.map { Kind($0.rawValue) }
     }
 

@@ -66,6 +66,11 @@ public struct GroupLimits: Sendable {
     /// The pause between the held heartbeats of a member of the consumer protocol (KIP-848), during which it cannot learn of a change.
     /// librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients takes longer.
     public var heartbeatPause: Duration = .milliseconds(100)
+    /// Heartbeats per second that a core invites from members of the consumer protocol, half of them from small groups. Above this rate
+    /// their interval grows, up to `group.consumer.heartbeat.interval.ms`.
+    public var heartbeatRateMax = 2400
+    /// How long a rebalance of the consumer protocol may stall before the cluster's health reports it.
+    public var rebalanceStallMax: Duration = .seconds(120)
     /// How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be gone.
     /// librdkafka waits up to 10 s between attempts.
     public var reconnectWait: Duration = .seconds(12)

@@ -131,6 +131,10 @@ extension LimitKeys {
         change. librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients \
         takes longer.
         """,
+        "limits.groups.heartbeat-rate-max": """
+        Heartbeats per second that a core invites from members of the consumer protocol, half of them from small groups. Above \
+        this rate their interval grows, up to `group.consumer.heartbeat.interval.ms`.
+        """,
         "limits.groups.history-bytes-max": """
         Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A \
         reset or deletion that is larger by itself is recorded without its offsets.
@@ -181,6 +185,9 @@ extension LimitKeys {
         """,
         "limits.groups.pending-members-max": """
         Member ids issued and not yet used, per group (KIP-394). Further requests get COORDINATOR_NOT_AVAILABLE.
+        """,
+        "limits.groups.rebalance-stall-max-ms": """
+        How long a rebalance of the consumer protocol may stall before the cluster's health reports it.
         """,
         "limits.groups.reconnect-wait-ms": """
         How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be \

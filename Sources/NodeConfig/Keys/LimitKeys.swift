@@ -79,6 +79,8 @@ package enum LimitKeys {
         "limits.groups.unheard-min-ms": .duration(\.groups.unheardMin),
         "limits.groups.members-per-connection-max": .count(\.groups.membersPerConnectionMax),
         "limits.groups.heartbeat-pause-ms": .duration(\.groups.heartbeatPause),
+        "limits.groups.heartbeat-rate-max": .count(\.groups.heartbeatRateMax),
+        "limits.groups.rebalance-stall-max-ms": .duration(\.groups.rebalanceStallMax),
         "limits.groups.reconnect-wait-ms": .duration(\.groups.reconnectWait),
         "limits.groups.inline-assignment-max": .count(\.groups.inlineAssignmentMax),
         "limits.groups.expressions-max": .count(\.groups.expressionsMax),
