@@ -53,6 +53,8 @@ public protocol DiskFile: AnyObject, Sendable {
     func isInMemory(from offset: Int64, count: Int) -> Bool
     /// Advises the system that these bytes will not be read again soon.
     func dropFromMemory(from offset: Int64, count: Int)
+    /// The file as the page cache has it now, for sending bytes that were just verified. Later damage to the disk does not change them.
+    var cached: any DiskFile { get }
     /// The POSIX descriptor, for `sendfile`; nil in the simulator.
     var descriptor: Int32? { get }
 }
@@ -60,6 +62,9 @@ public protocol DiskFile: AnyObject, Sendable {
 extension DiskFile {
     /// For a file without a page cache.
     public func dropFromMemory(from offset: Int64, count: Int) {}
+
+    /// For a file whose page cache the operating system keeps.
+    public var cached: any DiskFile { self }
 }
 
 public struct DiskError: Error, Sendable, CustomStringConvertible {

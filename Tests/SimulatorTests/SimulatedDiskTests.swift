@@ -33,6 +33,19 @@ import Testing
         #expect(throws: DiskError.self) { try file.size() }
     }
 
+    @Test func cachedBytesShowEarlierDamageButNotLater() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let file = try disk.open("file", .create)
+        try write(file, at: 0, [0, 0, 0, 0])
+        disk.damage("file", at: 1, xor: 1)
+        let cached = file.cached
+        disk.damage("file", at: 2, xor: 4)
+        var bytes: [UInt8] = [9, 9, 9]
+        #expect(try bytes.withUnsafeMutableBytes { try cached.read(at: 1, into: $0) } == 3)
+        #expect(bytes == [1, 0, 0])
+        #expect(try contents(disk, "file") == [0, 1, 4, 0])
+    }
+
     @Test func whatWasNotSyncedIsLostKeptAndTornAsTheSeedHasIt() throws {
         var sizes: Set<Int> = []
         var holes = 0

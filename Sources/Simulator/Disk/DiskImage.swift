@@ -19,6 +19,8 @@ struct DiskImage: Sendable {
     var syncsLeft: Int?
     /// The top-level directories in which a write has failed for lack of space.
     var refused: Set<String> = []
+    /// The bits that ``SimulatedDisk/damage(_:at:xor:)`` has flipped, oldest first.
+    var flips: [(node: Int, position: Int, mask: UInt8)] = []
     /// Set after a power loss or a kill. All calls on this incarnation then fail.
     var dead = false
 

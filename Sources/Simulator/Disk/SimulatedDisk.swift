@@ -102,6 +102,7 @@ package final class SimulatedDisk: Disk {
         image.withLock { image in
             guard let node = image.node(at: path), let position = Int(exactly: offset) else { return }
             image.files[node]?.damage(at: position, xor: mask)
+            image.flips.append((node, position, mask))
         }
     }
 

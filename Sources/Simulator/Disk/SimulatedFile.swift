@@ -7,24 +7,42 @@ final class SimulatedFile: DiskFile {
     private let disk: SimulatedDisk
     private let node: Int
     private let writable: Bool
+    /// For a ``cached`` file: how many of the disk's flipped bits it shows.
+    private let flipsShown: Int?
 
-    init(disk: SimulatedDisk, node: Int, path: String, writable: Bool) {
+    init(disk: SimulatedDisk, node: Int, path: String, writable: Bool, flipsShown: Int? = nil) {
         self.disk = disk
         self.node = node
         self.path = path
         self.writable = writable
+        self.flipsShown = flipsShown
     }
 
     deinit { disk.close(node) }
 
     var descriptor: Int32? { nil }
 
+    var cached: any DiskFile {
+        let flips = disk.image.withLock { image in
+            image.files[node]?.handles += 1
+            return image.flips.count
+        }
+        return SimulatedFile(disk: disk, node: node, path: path, writable: false, flipsShown: flips)
+    }
+
     func size() throws(DiskError) -> Int64 {
         try disk.image.withLock { image throws(DiskError) in try image.size(node, path) }
     }
 
     func read(at offset: Int64, into target: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
-        try disk.image.withLock { image throws(DiskError) in try image.read(node, path, at: offset, into: target) }
+        try disk.image.withLock { image throws(DiskError) in
+            let count = try image.read(node, path, at: offset, into: target)
+            for flip in image.flips.dropFirst(flipsShown ?? .max) where flip.node == node {
+                let index = flip.position - Int(offset)
+                if (0..<count).contains(index) { target[index] ^= flip.mask }
+            }
+            return count
+        }
     }
 
     func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {

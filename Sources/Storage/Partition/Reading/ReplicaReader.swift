@@ -206,7 +206,7 @@ extension LogRead {
         case .memory(let pieces): return pieces.count == 1 ? .bytes(pieces[0]) : .pieces(pieces.map { .bytes($0) })
         case .file(let region):
             if region.count <= Self.copiedBytesMax { return .bytes(try region.readBytes()) }
-            return .pieces([.file(DiskRegion(file: region.file, offset: region.position, count: region.count))])
+            return .pieces([.file(DiskRegion(file: region.file.cached, offset: region.position, count: region.count))])
         }
     }
 }
