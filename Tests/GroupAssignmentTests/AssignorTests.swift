@@ -60,6 +60,22 @@ import Testing
         #expect(input.keptCount(in: assignment) == 66 - 12)
     }
 
+    @Test func uniformTakesLittleFromTheOthersWhenAMemberWithOtherTopicsJoins() {
+        var (moved, received) = (0, 0)
+        forEachSeed(300) { random, _ in
+            var input = AssignmentInput.random(sameSubscription: false, using: &random)
+            var newcomer = input.members.removeLast()
+            newcomer.previous = []
+            input = input.continuing(from: Assignor.uniform.assign(input))
+            input.members.append(newcomer)
+            let assignment = Assignor.uniform.assign(input)
+            moved += input.members.reduce(0) { $0 + $1.previous.count } - input.keptCount(in: assignment)
+            received += assignment[assignment.count - 1].count
+        }
+        // Moves along chains take partitions that the newcomer does not get.
+        #expect(moved <= received * 3 / 2)
+    }
+
     @Test func uniformBalancesAlongAChainOfAThousandMembers() {
         // Member i reads topics i - 1 and i. The first has both partitions of its two topics, and the last has none.
         var input = AssignmentInput(partitions: Array(repeating: 1, count: 1000), subscriptions: (0..<1000).map { [$0, min($0 + 1, 999)] })
@@ -72,6 +88,25 @@ import Testing
         var input = AssignmentInput(partitions: [5, 5, 3], subscriptions: [[0, 1, 2], [0, 1], [0, 1, 2]])
         input.members[2].instanceID = "z"
         #expect(text(Assignor.range.assign(input)) == ["0.2 0.3 1.2 1.3 2.2", "0.4 1.4", "0.0 0.1 1.0 1.1 2.0 2.1"])
+    }
+
+    /// The rule of Kafka's `RangeAssignor`: each subscriber gets the quotient, and the first ones get one more until the remainder is used.
+    @Test func rangeDividesEachTopicAsKafkaDoes() {
+        forEachSeed(100) { random, again in
+            let input = AssignmentInput.random(sameSubscription: random.chance(0.3), using: &random)
+            var expected = [[AssignablePartition]](repeating: [], count: input.members.count)
+            for topic in 0..<Int32(input.topics.count) {
+                let subscribers = input.members.indices.filter { input.subscribes($0, to: topic) }
+                var rest = input.subscribedPartitions.filter { $0.topic == topic }[...]
+                let (share, extras) = rest.count.quotientAndRemainder(dividingBy: max(1, subscribers.count))
+                for (place, member) in subscribers.enumerated() {
+                    let count = share + (place < extras ? 1 : 0)
+                    expected[member] += rest.prefix(count)
+                    rest = rest.dropFirst(count)
+                }
+            }
+            #expect(Assignor.range.assign(input) == expected, again)
+        }
     }
 
     @Test func roundRobinGivesEachPartitionToTheNextSubscriber() {

@@ -9,9 +9,9 @@ struct IndexedGroup {
     let inputIndexes: [Int]
     private(set) var cohortOfMember: [Int] = []
     /// In ascending order, like the next two.
-    private(set) var membersOfCohort: [[Int]] = []
+    private(set) var membersOfCohort = FlatLists()
     private(set) var topicsOfCohort: [[Int32]] = []
-    private(set) var cohortsOfTopic: [[Int32]]
+    private(set) var cohortsOfTopic = FlatLists()
     /// Empty for a topic without subscribers.
     private(set) var partitionsOfTopic: [Range<Int>] = []
     private(set) var topicOfPartition: [Int32] = []
@@ -45,8 +45,9 @@ struct IndexedGroup {
         let starts = names.map { $0.utf8.prefix(8).enumerated().reduce(UInt64(0)) { $0 | UInt64($1.element) << (56 - 8 * $1.offset) } }
         let byName = names.indices.sorted { starts[$0] != starts[$1] ? starts[$0] < starts[$1] : names[$0] < names[$1] }
         inputIndexes = byName.filter { input.members[$0].instanceID != nil } + byName.filter { input.members[$0].instanceID == nil }
-        cohortsOfTopic = Array(repeating: [], count: input.topics.count)
         formCohorts()
+        membersOfCohort = FlatLists(inverting: cohortOfMember.lazy.map { CollectionOfOne(Int32($0)) }, count: topicsOfCohort.count)
+        cohortsOfTopic = FlatLists(inverting: topicsOfCohort, count: input.topics.count)
         for (topic, cohorts) in cohortsOfTopic.enumerated() {
             let count = cohorts.isEmpty ? 0 : Int(input.topics[topic].partitionCount)
             partitionsOfTopic.append(partitionCount..<partitionCount + count)
@@ -57,21 +58,16 @@ struct IndexedGroup {
     private mutating func formCohorts() {
         var cohortOfEntry = [Int](repeating: Self.none, count: input.subscriptions.count)
         var cohorts: [Subscription: Int] = Dictionary(minimumCapacity: input.subscriptions.count)
-        for (member, index) in inputIndexes.enumerated() {
+        for index in inputIndexes {
             let entry = input.members[index].subscription
             if cohortOfEntry[entry] == Self.none {
                 let subscription = Subscription(input.subscriptions[entry])
-                let cohort = cohorts[subscription] ?? cohorts.count
-                if cohort == cohorts.count {
-                    cohorts[subscription] = cohort
-                    membersOfCohort.append([])
-                    topicsOfCohort.append(subscription.topics)
-                    for topic in subscription.topics { cohortsOfTopic[Int(topic)].append(Int32(cohort)) }
-                }
-                cohortOfEntry[entry] = cohort
+                // Inserting first hashes a new subscription only once.
+                let known = cohorts.updateValue(topicsOfCohort.count, forKey: subscription)
+                cohortOfEntry[entry] = known ?? topicsOfCohort.count
+                if let known { cohorts[subscription] = known } else { topicsOfCohort.append(subscription.topics) }
             }
             cohortOfMember.append(cohortOfEntry[entry])
-            membersOfCohort[cohortOfEntry[entry]].append(member)
         }
     }
 
@@ -81,7 +77,7 @@ struct IndexedGroup {
         var subscribingCohort = [Int](repeating: Self.none, count: input.topics.count)
         for (cohort, members) in membersOfCohort.enumerated() {
             for topic in topicsOfCohort[cohort] { subscribingCohort[Int(topic)] = cohort }
-            for member in members {
+            for member in members.lazy.map(Int.init) {
                 for claim in input.members[inputIndexes[member]].previous {
                     let topic = Int(claim.topic)
                     guard subscribingCohort.indices.contains(topic), subscribingCohort[topic] == cohort else { continue }

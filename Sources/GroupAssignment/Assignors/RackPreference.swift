@@ -28,13 +28,14 @@ struct RackPreference {
         var remote = owners.indices.count { !isLocal($0, to: owners[$0]) }
         for _ in 0..<Self.roundsMax where remote > 0 {
             var partitionsOfCohort = [[Int]](repeating: [], count: group.membersOfCohort.count)
-            for (partition, owner) in owners.enumerated() where group.membersOfCohort[group.cohortOfMember[owner]].count > 1 {
+            for (partition, owner) in owners.enumerated()
+            where group.membersOfCohort.positions(of: group.cohortOfMember[owner]).count > 1 {
                 partitionsOfCohort[group.cohortOfMember[owner]].append(partition)
             }
             for partitions in partitionsOfCohort { exchange(partitions, &owners) }
             var loads = group.loads(of: owners)
             for (partitions, members) in zip(partitionsOfCohort, group.membersOfCohort) where !partitions.isEmpty {
-                handOver(partitions, among: members, &owners, &loads)
+                handOver(partitions, among: members.map(Int.init), &owners, &loads)
             }
             for (partitions, cohorts) in zip(group.partitionsOfTopic, group.cohortsOfTopic) where cohorts.count > 1 {
                 exchange(Array(partitions), &owners)

@@ -3,7 +3,7 @@ enum RangeAssignor {
     static func owners(in group: IndexedGroup) -> [Int] {
         var owners = [Int](repeating: IndexedGroup.none, count: group.partitionCount)
         var unassigned = group.partitionsOfTopic
-        var subscribersLeft = group.cohortsOfTopic.map { $0.reduce(0) { $0 + group.membersOfCohort[Int($1)].count } }
+        var subscribersLeft = group.cohortsOfTopic.map { $0.reduce(0) { $0 + group.membersOfCohort.positions(of: Int($1)).count } }
         // A topic leaves its cohort's list when it is used up, so that the members who get nothing of it cost nothing.
         var openTopics = group.topicsOfCohort
         for (member, cohort) in group.cohortOfMember.enumerated() {
@@ -13,7 +13,7 @@ enum RangeAssignor {
                 unassigned[topic].removeFirst(share)
                 subscribersLeft[topic] -= 1
             }
-            if member != group.membersOfCohort[cohort].last { openTopics[cohort].removeAll { unassigned[Int($0)].isEmpty } }
+            if Int32(member) != group.membersOfCohort[cohort].last { openTopics[cohort].removeAll { unassigned[Int($0)].isEmpty } }
         }
         if let racks = RackPreference(group) { preferRacks(racks, in: group, &owners) }
         return owners
@@ -24,7 +24,7 @@ enum RangeAssignor {
     private static func preferRacks(_ racks: RackPreference, in group: IndexedGroup, _ owners: inout [Int]) {
         struct Division: Hashable {
             let partitionCount: Int
-            let cohorts: [Int32]
+            let cohorts: ArraySlice<Int32>
         }
         var firstTopics: [Division: Range<Int>] = [:]
         var together = racks

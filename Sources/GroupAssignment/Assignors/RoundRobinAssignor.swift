@@ -29,15 +29,17 @@ enum RoundRobinAssignor {
     }
 
     private static func candidate(at position: Int, of cohort: Int, in group: IndexedGroup) -> Candidate {
-        let (round, index) = position.quotientAndRemainder(dividingBy: group.membersOfCohort[cohort].count)
-        return Candidate(turn: round * group.memberCount + group.membersOfCohort[cohort][index], cohort: cohort, position: position)
+        let members = group.membersOfCohort.positions(of: cohort)
+        let (round, index) = position.quotientAndRemainder(dividingBy: members.count)
+        let member = group.membersOfCohort.item(at: members.lowerBound + index)
+        return Candidate(turn: round * group.memberCount + member, cohort: cohort, position: position)
     }
 
-    private static func firstPosition(from start: Int, in members: [Int]) -> Int {
+    private static func firstPosition(from start: Int, in members: ArraySlice<Int32>) -> Int {
         var (low, high) = (0, members.count)
         while low < high {
             let middle = (low + high) / 2
-            if members[middle] < start { low = middle + 1 } else { high = middle }
+            if members[members.startIndex + middle] < start { low = middle + 1 } else { high = middle }
         }
         return low
     }

@@ -12,12 +12,13 @@ struct UniformAssignor {
     private var topicDistances: [Int]
     private var cohortDistances: [Int]
     private var memberDistances: [Int]
-    // Where each member, topic and cohort continues to look for a chain. What lies before has led nowhere in this search.
+    // Where each member, topic and cohort continues to look for a chain. What lies before has led nowhere in this search. A
+    // member goes through its holdings from the newest down.
     private var nextPartitions: [Int]
     private var nextCohorts: [Int]
     private var nextMembers: [Int]
     private var reachedTopics: [Int] = []
-    /// The partitions of the chain that is being built.
+    /// The givers of the chain that is being built. Each gives the partition that `nextPartitions` has for it.
     private var chain: [Int] = []
 
     static func owners(in group: IndexedGroup) -> [Int] {
@@ -32,7 +33,7 @@ struct UniformAssignor {
     private init(_ group: IndexedGroup, _ racks: RackPreference?) {
         self.group = group
         previousOwners = group.previousOwners()
-        holdings = Holdings(group)
+        holdings = Holdings(group, previousOwners: previousOwners)
         topicDistances = Array(repeating: Self.none, count: group.cohortsOfTopic.count)
         cohortDistances = Array(repeating: Self.none, count: group.membersOfCohort.count)
         memberDistances = Array(repeating: Self.none, count: group.memberCount)
@@ -41,10 +42,14 @@ struct UniformAssignor {
         // A member gives up first what it got last: partitions that are new to it, then those from other racks.
         var remote: [Int] = []
         for (partition, owner) in previousOwners.enumerated() where owner != Self.none {
-            if racks?.isLocal(partition, to: owner) == false { remote.append(partition) } else { holdings.give(partition, to: owner) }
+            if racks?.isLocal(partition, to: owner) == false { remote.append(partition) } else { give(partition, to: owner) }
         }
-        for partition in remote { holdings.give(partition, to: previousOwners[partition]) }
+        for partition in remote { give(partition, to: previousOwners[partition]) }
         placeUnowned()
+    }
+
+    private mutating func give(_ partition: Int, to member: Int) {
+        holdings.give(Holdings.Held(partition: Int32(partition), topic: group.topicOfPartition[partition]), to: member)
     }
 
     /// Gives each partition without an owner to the least loaded of a few subscribers. Any would do, but this leaves less to balance.
@@ -52,16 +57,17 @@ struct UniformAssignor {
         var turns = [Int](repeating: 0, count: group.membersOfCohort.count)
         var turn = 0
         for partition in previousOwners.indices where previousOwners[partition] == Self.none {
-            let topic = holdings.topic(of: partition)
+            let cohorts = group.cohortsOfTopic.positions(of: Int(group.topicOfPartition[partition]))
             var best = Self.none
-            for _ in 0..<min(4, group.cohortsOfTopic[topic].count) {
+            for _ in 0..<min(4, cohorts.count) {
                 turn += 1
-                let cohort = Int(group.cohortsOfTopic[topic][turn % group.cohortsOfTopic[topic].count])
-                let member = group.membersOfCohort[cohort][turns[cohort] % group.membersOfCohort[cohort].count]
+                let cohort = group.cohortsOfTopic.item(at: cohorts.lowerBound + turn % cohorts.count)
+                let members = group.membersOfCohort.positions(of: cohort)
+                let member = group.membersOfCohort.item(at: members.lowerBound + turns[cohort] % members.count)
                 if best == Self.none || holdings.loads[member] < holdings.loads[best] { best = member }
             }
             turns[group.cohortOfMember[best]] += 1
-            holdings.give(partition, to: best)
+            give(partition, to: best)
         }
     }
 
@@ -71,18 +77,25 @@ struct UniformAssignor {
             let loads = region.map { holdings.loads[$0] }
             guard let least = loads.min(), let most = loads.max(), most - least > 1 else { continue }
             let level = max(least + 1, loads.reduce(0, +) / loads.count)
-            var donors = region
-            while true {
-                donors = donors.filter { holdings.loads[$0] > level }
-                guard search(from: donors, in: region, forLoadBelow: level) else { break }
-                drain(donors, to: level)
-            }
-            // The members that the remaining donors reach have at least `level` partitions, and the others at most that many. No chain
-            // between the two sets can improve the balance.
-            regions.append(region.filter { memberDistances[$0] == Self.none })
-            regions.append(region.filter { memberDistances[$0] != Self.none })
+            regions += raise(region, to: level)
             for member in region { cohortDistances[group.cohortOfMember[member]] = Self.outside }
         }
+    }
+
+    /// Moves partitions from members above the level to members below it, until no chain is left.
+    /// - Returns: The regions that remain to be balanced.
+    private mutating func raise(_ region: [Int], to level: Int) -> [[Int]] {
+        var donors = region
+        while region.contains(where: { holdings.loads[$0] < level }) {
+            donors = donors.filter { holdings.loads[$0] > level }
+            guard search(from: donors, in: region, forLoadBelow: level) else {
+                // The members that the remaining donors reach have at least `level` partitions, and the others at most that many. No
+                // chain between the two sets can improve the balance.
+                return [region.filter { memberDistances[$0] == Self.none }, region.filter { memberDistances[$0] != Self.none }]
+            }
+            drain(donors, to: level)
+        }
+        return [region]
     }
 
     /// The distance of cohorts in other regions, which keeps a search out of them.
@@ -99,23 +112,30 @@ struct UniformAssignor {
         while visited < queue.count {
             let member = queue[visited]
             visited += 1
-            var partition = holdings.newest[member]
-            while partition != Self.none {
-                let topic = holdings.topic(of: partition)
-                if topicDistances[topic] == Self.none { reach(topic, at: memberDistances[member] + 1, &queue) }
-                partition = holdings.older(than: partition)
+            // Once all members are reached, the most distant ones have nobody to pass a partition to. They are usually the majority.
+            if queue.count == region.count, memberDistances[member] == memberDistances[queue[queue.count - 1]] { break }
+            for index in (0..<holdings.loads[member]).reversed() {
+                let topic = Int(holdings[member, index].topic)
+                if topicDistances[topic] == Self.none { reach(topic, at: memberDistances[member] + 1, &queue, of: region.count) }
             }
         }
-        for member in queue { nextPartitions[member] = holdings.newest[member] }
+        for member in queue { nextPartitions[member] = holdings.loads[member] - 1 }
         return queue.contains { holdings.loads[$0] < level }
     }
 
-    private mutating func reach(_ topic: Int, at distance: Int, _ queue: inout [Int]) {
-        (topicDistances[topic], nextCohorts[topic]) = (distance, 0)
+    private mutating func reach(_ topic: Int, at distance: Int, _ queue: inout [Int], of memberCount: Int) {
+        let cohorts = group.cohortsOfTopic.positions(of: topic)
+        (topicDistances[topic], nextCohorts[topic]) = (distance, cohorts.lowerBound)
         reachedTopics.append(topic)
-        for cohort in group.cohortsOfTopic[topic].lazy.map(Int.init) where cohortDistances[cohort] == Self.none {
-            (cohortDistances[cohort], nextMembers[cohort]) = (distance, 0)
-            for member in group.membersOfCohort[cohort] where memberDistances[member] == Self.none {
+        guard queue.count < memberCount else { return }
+        for position in cohorts {
+            let cohort = group.cohortsOfTopic.item(at: position)
+            guard cohortDistances[cohort] == Self.none else { continue }
+            let members = group.membersOfCohort.positions(of: cohort)
+            (cohortDistances[cohort], nextMembers[cohort]) = (distance, members.lowerBound)
+            for position in members {
+                let member = group.membersOfCohort.item(at: position)
+                guard memberDistances[member] == Self.none else { continue }
                 memberDistances[member] = distance
                 queue.append(member)
             }
@@ -129,7 +149,9 @@ struct UniformAssignor {
         while let first = active.first ?? waiting.last, case let load = holdings.loads[first], load > level {
             while let next = waiting.last, holdings.loads[next] == load { active.append(waiting.removeLast()) }
             // Passing on a partition that has moved anyway costs nothing, so those who have one go first.
-            for donor in active where previousOwners[holdings.newest[donor]] != donor { moveAlongChain(from: donor, toLoadBelow: level) }
+            for donor in active where previousOwners[Int(holdings[donor, load - 1].partition)] != donor {
+                moveAlongChain(from: donor, toLoadBelow: level)
+            }
             for donor in active where holdings.loads[donor] == load { moveAlongChain(from: donor, toLoadBelow: level) }
             active.removeAll { holdings.loads[$0] == load }
         }
@@ -140,18 +162,18 @@ struct UniformAssignor {
         var member = donor
         while holdings.loads[member] >= level {
             if let taker = nextTaker(from: member) {
-                chain.append(nextPartitions[member])
+                chain.append(member)
                 member = taker
             } else {
-                guard let last = chain.popLast() else { return }
+                guard let giver = chain.popLast() else { return }
                 nextMembers[group.cohortOfMember[member]] += 1
-                member = holdings.owner(of: last)
+                member = giver
             }
         }
-        while let partition = chain.popLast() {
-            let giver = holdings.owner(of: partition)
-            nextPartitions[giver] = holdings.older(than: partition)
-            holdings.give(partition, to: member)
+        while let giver = chain.popLast() {
+            let held = holdings.take(nextPartitions[giver], from: giver)
+            holdings.give(held, to: member)
+            nextPartitions[giver] -= 1
             member = giver
         }
     }
@@ -159,65 +181,19 @@ struct UniformAssignor {
     /// A member one step further from the donors that subscribes to `nextPartitions[giver]`, which this advances as needed.
     private mutating func nextTaker(from giver: Int) -> Int? {
         let distance = memberDistances[giver] + 1
-        while case let partition = nextPartitions[giver], partition != Self.none {
-            let topic = holdings.topic(of: partition)
-            while topicDistances[topic] == distance, nextCohorts[topic] < group.cohortsOfTopic[topic].count {
-                let cohort = Int(group.cohortsOfTopic[topic][nextCohorts[topic]])
-                while cohortDistances[cohort] == distance, nextMembers[cohort] < group.membersOfCohort[cohort].count {
-                    let member = group.membersOfCohort[cohort][nextMembers[cohort]]
+        while nextPartitions[giver] >= 0 {
+            let topic = Int(holdings[giver, nextPartitions[giver]].topic)
+            while topicDistances[topic] == distance, nextCohorts[topic] < group.cohortsOfTopic.positions(of: topic).upperBound {
+                let cohort = group.cohortsOfTopic.item(at: nextCohorts[topic])
+                while cohortDistances[cohort] == distance, nextMembers[cohort] < group.membersOfCohort.positions(of: cohort).upperBound {
+                    let member = group.membersOfCohort.item(at: nextMembers[cohort])
                     if memberDistances[member] == distance { return member }
                     nextMembers[cohort] += 1
                 }
                 nextCohorts[topic] += 1
             }
-            nextPartitions[giver] = holdings.older(than: partition)
+            nextPartitions[giver] -= 1
         }
         return nil
-    }
-}
-
-/// Each member's partitions as a doubly linked list, newest first.
-private struct Holdings {
-    /// Small and in one place, because the searches visit partitions in no order and mostly wait for memory.
-    private struct Link {
-        let topic: Int32
-        var owner = Int32(IndexedGroup.none)
-        var older = Int32(IndexedGroup.none)
-        var newer = Int32(IndexedGroup.none)
-    }
-
-    private var links: [Link]
-    private(set) var loads: [Int]
-    private(set) var newest: [Int]
-
-    init(_ group: IndexedGroup) {
-        links = group.topicOfPartition.map { Link(topic: $0) }
-        loads = Array(repeating: 0, count: group.memberCount)
-        newest = Array(repeating: IndexedGroup.none, count: group.memberCount)
-    }
-
-    var owners: [Int] { links.map { Int($0.owner) } }
-
-    func owner(of partition: Int) -> Int { Int(links[partition].owner) }
-
-    func topic(of partition: Int) -> Int { Int(links[partition].topic) }
-
-    func older(than partition: Int) -> Int { Int(links[partition].older) }
-
-    mutating func give(_ partition: Int, to member: Int) {
-        let link = links[partition]
-        if link.owner != IndexedGroup.none {
-            if link.newer == IndexedGroup.none {
-                newest[Int(link.owner)] = Int(link.older)
-            } else {
-                links[Int(link.newer)].older = link.older
-            }
-            if link.older != IndexedGroup.none { links[Int(link.older)].newer = link.newer }
-            loads[Int(link.owner)] -= 1
-        }
-        if newest[member] != IndexedGroup.none { links[newest[member]].newer = Int32(partition) }
-        links[partition] = Link(topic: link.topic, owner: Int32(member), older: Int32(newest[member]))
-        newest[member] = partition
-        loads[member] += 1
     }
 }
