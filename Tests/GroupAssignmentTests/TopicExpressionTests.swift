@@ -22,6 +22,34 @@ import Testing
         #expect(try TopicExpression(text).filter(others + matching) == matching)
     }
 
+    /// Kafka uses RE2/J 1.8. These are the kinds of expression on which it, RE2 and this engine have differed.
+    @Test(
+        arguments: [
+            // As in both: a repetition applies to the operand before a flag.
+            ("ab(?i)*c", ["ac", "abbC"], ["aBc"]),
+            // As in RE2/J, while RE2 rejects them.
+            (#"\é|a"#, ["a"], []), ("(a{2}){1000}|b", ["b"], ["aa"]),
+            // As in RE2, while RE2/J rejects them.
+            ("a{?", ["a", "a{"], []), (#"\P{Yezidi}"#, ["a"], []), ("[[:]", [":"], []),
+            // As in RE2. RE2/J ignores the flag for this one class.
+            (#"(?i)\p{Ll}"#, ["a", "A"], ["1"]),
+        ] as [(String, [String], [String])])
+    func anExpressionOnWhichEnginesDifferIsAccepted(text: String, matching: [String], others: [String]) throws {
+        try anExpressionMatchesWholeNames(text: text, matching: matching, others: others)
+    }
+
+    @Test(arguments: [
+        // As in both.
+        ("[[:a b:]]", "unknown character"),
+        // As in RE2/J, while RE2 accepts them.
+        (#"\C"#, "escape"), (#"\p{Toto}"#, "unknown Unicode"),
+        // Both accept these. The first would let a short expression copy its code thousands of times.
+        ("a+(?i)+", "nothing to repeat"), (String(repeating: "[a-z]{1,249}", count: 50), "20000 instructions"),
+    ])
+    func anExpressionOnWhichEnginesDifferIsRejected(text: String, reason: String) {
+        anInvalidExpressionIsRejectedWithItsReason(text: text, reason: reason)
+    }
+
     @Test(arguments: [
         (#"(a)\1"#, #"RE2 does not support backreferences: `\1` at character 4"#), ("a(?!b)", "lookahead"), ("(?<=a)b", "lookbehind"),
         ("(?>a)", "atomic"), ("a*+", "possessive"), ("a{1001}", "above 1000"), ("a{99999999999999999999}", "above 1000"),

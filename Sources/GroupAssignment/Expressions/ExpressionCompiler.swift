@@ -72,7 +72,6 @@ struct ExpressionCompiler {
 
     private mutating func openGroup() throws(Invalid) {
         let ignoredCase = scanner.ignoresCase
-        operandStart = nil
         if ["?=", "?!", "?<=", "?<!"].contains(where: { scanner.take($0) }) {
             throw scanner.invalid("RE2 does not support lookahead and lookbehind")
         } else if scanner.take("?>") {
@@ -83,6 +82,7 @@ struct ExpressionCompiler {
             guard groupNames.insert(name).inserted else { throw scanner.invalid("two groups have the same name") }
         } else if scanner.take("?") {
             try readFlags()
+            // Flags alone are no operand, so a repetition after them applies to what came before.
             if scanner.take(")") { return }
             guard scanner.take(":") else {
                 _ = scanner.next()
@@ -90,6 +90,7 @@ struct ExpressionCompiler {
             }
         }
         guard enclosing.count < Self.depthMax else { throw scanner.invalid("more than \(Self.depthMax) nested parentheses") }
+        operandStart = nil
         enclosing.append(group)
         group = Group(start: end, alternativeStart: end, ignoredCaseBefore: ignoredCase)
     }

@@ -10,8 +10,14 @@ struct ExpressionScanner {
     /// Where the construct that is being read began, for error messages.
     private var start = 0
     var ignoresCase = false
+    /// The position of the last `:]`; -1 if there is none.
+    private let lastClassEnd: Int
 
-    init(_ text: String) { self.text = Array(text.unicodeScalars) }
+    init(_ source: String) {
+        let text = Array(source.unicodeScalars)
+        self.text = text
+        lastClassEnd = text.indices.dropLast().last { text[$0] == ":" && text[$0 + 1] == "]" } ?? -1
+    }
 
     var isAtEnd: Bool { position == text.count }
 
@@ -98,14 +104,12 @@ struct ExpressionScanner {
         return isNegated ? members.inverted : members
     }
 
+    /// As in RE2, `[:` begins the name of a class if `:]` follows anywhere in the expression.
     private mutating func posixClass() throws(Invalid) -> ASCIISet? {
-        let before = position
-        if take("[:"), case let isNegated = take("^"), case let name = takeWord(), take(":]") {
-            guard let set = ASCIISet.posixClasses[name] else { throw invalid("unknown character class") }
-            return adjusted(set, isNegated: isNegated)
-        }
-        position = before
-        return nil
+        guard position + 2 <= lastClassEnd, take("[:") else { return nil }
+        let isNegated = take("^")
+        guard let set = ASCIISet.posixClasses[takeWord()], take(":]") else { throw invalid("unknown character class") }
+        return adjusted(set, isNegated: isNegated)
     }
 
     private mutating func escapedClass() throws(Invalid) -> ASCIISet? {
@@ -157,7 +161,8 @@ struct ExpressionScanner {
             }
             return value
         default:
-            guard character.isASCII, !character.properties.isAlphabetic else { throw invalid("invalid escape sequence") }
+            // RE2 also rejects escaped characters beyond ASCII, but Kafka's RE2/J accepts them.
+            guard !character.isASCII || !character.properties.isAlphabetic else { throw invalid("invalid escape sequence") }
             return character.value
         }
     }
