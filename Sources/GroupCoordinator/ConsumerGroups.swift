@@ -33,11 +33,11 @@ package final class ConsumerGroups: CoordinatorLogic {
     /// - Parameters:
     ///   - exportsOffsets: whether committed offsets are copied to tiered storage.
     ///   - meter: shared by all shards of the core.
-    ///   - catalog: returns the newest metadata. Only groups of the consumer protocol need it.
+    ///   - catalog: returns the newest metadata. Only the offset history and groups of the consumer protocol need it.
     package init(
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false, mutant: Mutant? = nil,
         meter: RebalanceMeter = RebalanceMeter(), memory: ShardMemory<GroupFootprint> = ShardMemory(),
-        catalog: @escaping () -> any GroupCatalog = { violated("a shard with groups of the consumer protocol must have a catalog") }
+        catalog: @escaping () -> any GroupCatalog = { violated("a shard at feature level 10 must have a catalog") }
     ) {
         let state = GroupShardState(
             settings: settings, limits: limits, random: random, mutant: mutant, meter: meter, memory: GroupMemory(shard: memory),

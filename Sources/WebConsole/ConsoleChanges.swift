@@ -122,8 +122,10 @@ enum ConsoleChanges {
         var group: String
 
         func make(_ client: KafkaClient) async throws -> String {
+            let check = await UndoCheck(of: group, client)
             try await client.deleteGroup(group)
-            return "deleted group \(group)"
+            let warning = await check.deletionWarning(client)
+            return "deleted group \(group)" + (warning.map { "; \($0.text)" } ?? "")
         }
     }
 

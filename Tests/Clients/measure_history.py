@@ -1,65 +1,101 @@
-"""What the offset history costs a node: `python measure_history.py [ROUNDS]` (8). Prints one JSON line for CPU and one for memory.
+"""What the offset history costs a node: `python measure_history.py [speed] [memory]` (both). Prints one JSON line for each.
 
-Both compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`), under `martlet bench commit`. For memory,
-2,000 groups with 5 partitions each commit while the node samples every 300 ms, until the groups have all their samples.
+Both compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a standalone
+consumer, which costs the history more than a member does.
+
+- speed: the two nodes take turns with short bursts of commits, so that a change in the machine's speed affects both alike.
+- memory: 10,000 groups commit while the node samples every 300 ms, until they have all their samples.
 """
 
 import contextlib
 import json
 import pathlib
 import statistics
+import struct
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
-from typing import Any
 
 from harness.node import Node
 from harness.waiting import until
+from harness.wire import Wire, string
+from measure_tls import cpu
 
-GROUPS = 2000
+TOPIC = "orders.payments.accepted-v2"
+FIRST_OFFSET = 1_000_000_000
+GROUPS = 10_000
 SAMPLES = 48
+BURSTS = 300
+BURST_SIZE = 1000
+INTERVAL_MS = 300
 
 
 @contextlib.contextmanager
-def running(has_history: bool, config: dict[str, object]) -> Iterator[Node]:
+def running(has_history: bool, config: dict[str, object]) -> Iterator[tuple[Node, Wire]]:
     with tempfile.TemporaryDirectory() as directory:
         node = Node(pathlib.Path(directory), config if has_history else config | {"offsets.history.retention.minutes": 0})
         node.start()
         try:
             until("the feature level has risen", lambda: "neither offsets nor" in node.martlet("groups", "history", "none", status=None))
-            yield node
+            node.martlet("topics", "create", TOPIC, "--partitions", "5")
+            with Wire(node.host, node.port) as wire:
+                yield node, wire
         finally:
             node.stop()
 
 
-def parsed(text: str) -> Any:
-    return json.JSONDecoder().raw_decode(text)[0]
+def commit(wire: Wire, offsets: list[tuple[int, int]]) -> float:
+    """Sends an OffsetCommit v2 for each pair of a group's number and an offset, all at once. Returns the seconds until the last response."""
+    frames = []
+    for group, offset in offsets:
+        request = wire.header(8, 2) + string(f"orders-app-{group}") + struct.pack(">i", -1) + string("") + struct.pack(">qi", -1, 1) + string(TOPIC)
+        request += struct.pack(">i", 5) + b"".join(struct.pack(">iqh", partition, offset, 0) for partition in range(5))
+        frames.append(struct.pack(">i", len(request)) + request)
+    success = struct.pack(">i", 1) + string(TOPIC) + struct.pack(">i", 5) + b"".join(struct.pack(">ih", partition, 0) for partition in range(5))
+    began = time.monotonic()
+    wire.raw(b"".join(frames))
+    responses = wire.read_exactly(len(frames) * (8 + len(success)))
+    seconds = time.monotonic() - began
+    assert responses.count(success) == len(frames), "a commit failed"
+    return seconds
 
 
-def cpu_per_commit(node: Node) -> float:
-    report = node.martlet("bench", "commit", "--committers", "8", "--depth", "64", "--commits", "100000", "--server-pid", str(node.pid))
-    return parsed(report)["server"]["cpuMicrosecondsPerOperation"]
+def speed() -> dict[str, object]:
+    def burst(node: Node, wire: Wire, number: int) -> tuple[float, float]:
+        before = cpu(node)
+        seconds = commit(wire, [(index % 8, FIRST_OFFSET + number * BURST_SIZE + index) for index in range(BURST_SIZE)])
+        return cpu(node) - before, seconds
+
+    on, off = [], []
+    with running(True, {}) as keeping, running(False, {}) as plain:
+        for number in range(BURSTS):
+            for node, costs in [(keeping, on), (plain, off)][:: 1 if number % 2 else -1]:
+                costs.append(burst(*node, number))
+    result: dict[str, object] = {"cpuMicrosecondsWithoutHistory": round(statistics.median(cost[0] for cost in off) / BURST_SIZE * 1e6, 1)}
+    for index, name in enumerate(["cpuRatioQuartiles", "timeRatioQuartiles"]):
+        result[name] = [round(ratio, 3) for ratio in statistics.quantiles(one[index] / other[index] for one, other in zip(on, off, strict=True))]
+    return result
 
 
-def anonymous_megabytes(has_history: bool) -> float:
-    with running(has_history, {"limits.groups.history-interval-ms": 300, "limits.memory.bytes-max": "1GiB"}) as node:
-        shape = ("--committers", str(GROUPS), "--partitions", "5", "--offsets", "5", "--topic", "orders.payments.accepted-v2")
-        node.martlet("bench", "commit", *shape, "--commits", str(100 * GROUPS))
-        if has_history:
-            entries = parsed(node.martlet("groups", "history", "bench-commit-17", "--output", "json"))["entries"]
-            assert sum(entry["kind"] == "sample" for entry in entries) == SAMPLES, f"only {len(entries)} entries: the commits ended too soon"
-        status = pathlib.Path(f"/proc/{node.pid}/status").read_text()
-        return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith("RssAnon:")) / 1e6
+def megabytes(has_history: bool) -> int:
+    with running(has_history, {"limits.groups.history-interval-ms": INTERVAL_MS, "limits.memory.bytes-max": "1GiB"}) as (node, wire):
+        for number in range(SAMPLES + 8):
+            for first in range(0, GROUPS, BURST_SIZE):
+                commit(wire, [(group, FIRST_OFFSET + number) for group in range(first, first + BURST_SIZE)])
+            time.sleep(INTERVAL_MS / 1000)
+        for group in range(0, GROUPS if has_history else 0, 500):
+            entries = json.loads(node.martlet("groups", "history", f"orders-app-{group}", "--output", "json"))["entries"]
+            assert sum(entry["kind"] == "sample" for entry in entries) == SAMPLES, f"group {group} has only {len(entries)} entries"
+        return round(node.resident_bytes() / 1e6)
 
 
 def main() -> None:
-    ratios = []
-    with running(True, {}) as on, running(False, {}) as off:
-        for number in range(int(sys.argv[1]) if len(sys.argv) > 1 else 8):
-            cost = {node is on: cpu_per_commit(node) for node in ((on, off) if number % 2 else (off, on))}
-            ratios.append(round(cost[True] / cost[False], 3))
-    print(json.dumps({"medianCPURatio": statistics.median(ratios), "ratios": ratios}), flush=True)
-    print(json.dumps({"megabytes": round(anonymous_megabytes(True)), "withoutHistory": round(anonymous_megabytes(False))}))
+    parts = sys.argv[1:] or ["speed", "memory"]
+    if "speed" in parts:
+        print(json.dumps(speed()), flush=True)
+    if "memory" in parts:
+        print(json.dumps({"megabytes": megabytes(True), "withoutHistory": megabytes(False)}))
 
 
 if __name__ == "__main__":

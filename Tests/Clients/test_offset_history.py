@@ -131,7 +131,7 @@ def test_a_deleted_group_and_deleted_offsets_come_back(cluster: Cluster) -> None
     assert first == {0: 70, 1: 80}
 
 
-def test_undoing_a_reset_removes_the_offsets_that_it_added(cluster: Cluster) -> None:
+def test_an_undo_removes_the_offsets_that_the_reset_added_and_a_second_undo_brings_them_back(cluster: Cluster) -> None:
     group, node = fresh("added"), cluster.nodes[0]
     node.martlet("groups", "reset-offsets", group, "--topic", "orders:0", "--to-offset", "5", "--execute")
     node.martlet("groups", "reset-offsets", group, "--topic", "orders", "--to-latest", "--execute")
@@ -140,6 +140,42 @@ def test_undoing_a_reset_removes_the_offsets_that_it_added(cluster: Cluster) -> 
     table = node.martlet("groups", "history", group, "--id", str(entry))
     assert [line.split() for line in table.splitlines()[-2:]] == [["orders", "0", "5", "100"], ["orders", "1", "-", "100"]]
     assert "has no entry 999" in node.martlet("groups", "undo-reset", group, "--id", "999", status=1)
+    assert events(node, group)[2:] == [("reset", [(100, 5), (100, None)])]
+    assert [row["partition"] for row in groups(node, "history", group)["current"]] == [0]
+    node.martlet("groups", "undo-reset", group, "--execute")
+    assert cluster.committed(group, "orders", [0, 1]) == {0: 100, 1: 100}
+
+
+def test_the_offsets_of_a_deleted_topic_never_go_to_a_new_topic_of_its_name(cluster: Cluster) -> None:
+    group, topic, node = fresh("recreated"), fresh("short-lived"), cluster.nodes[0]
+    node.martlet("topics", "create", topic, "--partitions", "1")
+    node.martlet("groups", "reset-offsets", group, "--topic", "orders:0", "--topic", topic, "--to-latest", "--execute")
+    before = wait_for_sample(node, group, [100, 0])
+    assert "cannot restore" not in node.martlet("groups", "delete", group)
+    node.martlet("topics", "delete", topic)
+    node.martlet("topics", "create", topic, "--partitions", "1")
+    until("the coordinator knows of the deletion", lambda: f"{topic} (deleted)" in node.martlet("groups", "history", group))
+    for command in (["undo-reset", group], ["reset-offsets", group, "--to-commit-of", before]):
+        assert "do not apply to a new topic" in node.martlet("groups", *command, "--topic", topic, "--execute", status=1)
+        assert f"deleted since: {topic}-0" in node.martlet("groups", *command, "--execute")
+        assert [(row["topic"], row["committed"]) for row in groups(node, "history", group)["current"]] == [("orders", 100)]
+
+
+def test_a_mistyped_group_gets_a_suggestion(cluster: Cluster) -> None:
+    node = cluster.nodes[0]
+    node.martlet("groups", "reset-offsets", "invoice-app", "--topic", "orders", "--to-latest", "--execute")
+    for command in (["history"], ["undo-reset"], ["reset-offsets", "--to-commit-of", "2020-01-01T00:00:00Z"]):
+        assert "no such group exists; did you mean invoice-app?" in node.martlet("groups", *command, "invocie-app", status=1)
+
+
+def test_deleting_a_group_prints_the_offsets_that_the_history_has_no_room_for(new_node: Callable[..., Node]) -> None:
+    node = new_node({"limits.groups.history-bytes-max": 200})
+    node.martlet("topics", "create", "wide", "--partitions", "12")
+    wait_for_history(node)
+    node.martlet("groups", "reset-offsets", "app", "--topic", "wide", "--to-earliest", "--execute")
+    output = node.martlet("groups", "delete", "app")
+    assert "`undo-reset` cannot restore group app" in output
+    assert [line for line in output.splitlines() if line.startswith("wide,")] == [f"wide,{partition},0" for partition in range(12)]
 
 
 def test_a_group_returns_to_its_commits_from_before_a_bad_deployment(cluster: Cluster) -> None:

@@ -25,13 +25,13 @@ struct OffsetTimelineTests {
     }
 
     @Test func offsetsOfADeletedTopicAreNeverRestored() {
-        let entries = [
-            entry(.sample, at: 100, 10), entry(.reset, at: 150, 10, since: 100, new: 5), entry(.topicDeleted, at: 200, 5, since: 150),
-        ]
+        var entries = [entry(.sample, at: 100, 10), entry(.reset, at: 150, 10, since: 100, new: 5)]
+        for index in entries.indices { entries[index].partitions[0].isTopicDeleted = true }
         let timeline = timeline(entries, now: entry(.current, at: 900, 3, since: 600))
         #expect(timeline.offsets(committedBy: 160).isEmpty)
         #expect(timeline.offsets(committedBy: 600) == [place: 3])
-        #expect(timeline.topicsDeleted(after: entries[1]) == ["t"])
+        #expect(timeline.offsets(committedBy: 160, ofDeletedTopics: true) == [place: 5])
+        #expect(entries[1].offsets.isEmpty && entries[1].summary == "1 offset of t (deleted); 5 back")
     }
 
     @Test func anOffsetThatWasDeletedByThenIsNotRestored() {

@@ -9,7 +9,7 @@ package struct OffsetRewind {
 
     package let group: String
     package private(set) var plan: [PlannedOffset] = []
-    /// The partitions that were left out because they no longer exist.
+    /// The partitions that were left out because their topic was deleted. A new topic may have its name.
     package private(set) var missing: [TopicPartition] = []
     private var metadata: [TopicPartition: String] = [:]
 
@@ -32,9 +32,8 @@ package struct OffsetRewind {
         let starts = try await client.offsets(of: .earliest, in: rows.map(\.place))
         let ends = try await client.offsets(of: .latest, in: rows.map(\.place))
         let committed = timeline.current.offsets
-        let deleted = timeline.topicsDeleted(after: entry)
         for row in rows {
-            guard !deleted.contains(row.topic), let start = starts[row.place], let end = ends[row.place] else {
+            guard !row.isTopicDeleted, let start = starts[row.place], let end = ends[row.place] else {
                 missing.append(row.place)
                 continue
             }
@@ -51,7 +50,8 @@ package struct OffsetRewind {
             }
             plan.append(planned)
         }
-        if plan.isEmpty { throw .invalid("\(what) has no offsets of \(only == nil ? "partitions that still exist" : "those partitions")") }
+        if !missing.isEmpty, plan.isEmpty || only != nil { throw Self.topicDeleted(missing, since: what) }
+        if plan.isEmpty { throw .invalid("\(what) has no offsets of those partitions") }
     }
 
     /// Plans to return to the last known commits at or before `time`.
@@ -65,8 +65,11 @@ package struct OffsetRewind {
         let all = (only ?? Set(wanted.keys).union(committed.keys)).sorted()
         let starts = try await client.offsets(of: .earliest, in: all)
         let ends = try await client.offsets(of: .latest, in: all)
-        missing = all.filter { starts[$0] == nil || ends[$0] == nil }
-        let places = all.filter { starts[$0] != nil && ends[$0] != nil }
+        let outdated = timeline.offsets(committedBy: time, ofDeletedTopics: true).keys
+        let deleted = Set(outdated.filter { wanted[$0] == nil && (only?.contains($0) ?? true) })
+        missing = deleted.union(all.filter { starts[$0] == nil || ends[$0] == nil }).sorted()
+        let places = all.filter { starts[$0] != nil && ends[$0] != nil && !deleted.contains($0) }
+        if !missing.isEmpty, places.isEmpty || only != nil { throw Self.topicDeleted(missing, since: OffsetTimeline.text(of: time)) }
         let unknown = places.filter { wanted[$0] == nil }
         guard !places.isEmpty, unknown.isEmpty else {
             let whose = unknown.count == places.count ? "" : " for \(unknown.abridged)"
@@ -79,24 +82,29 @@ package struct OffsetRewind {
             places, to: .each(wanted), committed: committed.mapValues { GroupOffset(offset: $0) }, starts: starts, ends: ends)
     }
 
+    private static func topicDeleted(_ places: [TopicPartition], since what: String) -> KafkaClientError {
+        .invalid("the topic of \(places.abridged) was deleted after \(what); its offsets do not apply to a new topic of the same name")
+    }
+
     /// Commits the planned offsets, which recreates a deleted group. The group must have no members.
+    ///
+    /// One commit makes the whole change, so it is one entry of the history and can be undone as a whole. A partition that is to have no
+    /// offset gets -1, which consumers read as none, and is removed afterwards.
     package func apply(_ client: KafkaClient) async throws(KafkaClientError) {
         var offsets: [TopicPartition: GroupOffset] = [:]
-        var deleted: [TopicPartition] = []
-        for row in plan {
+        for row in plan where row.new != Self.noOffset || row.committed != nil {
             let place = TopicPartition(row.topic, row.partition)
-            if row.new != Self.noOffset {
-                offsets[place] = GroupOffset(offset: row.new, metadata: metadata[place] ?? "")
-            } else if row.committed != nil {
-                deleted.append(place)
-            }
+            offsets[place] = GroupOffset(offset: row.new, metadata: metadata[place] ?? "")
         }
-        // Deleting needs a further permission, so it comes first: if it is denied, nothing has changed.
-        if !deleted.isEmpty { try await delete(deleted, client) }
+        let deleted = offsets.filter { $0.value.offset == Self.noOffset }.keys.sorted()
+        // Deleting needs a further permission. An empty request checks it before anything has changed.
+        if !deleted.isEmpty { try await delete([], client) }
+        try await client.commitOffsets(offsets, of: group)
+        guard !deleted.isEmpty else { return }
         do throws(KafkaClientError) {
-            try await client.commitOffsets(offsets, of: group)
+            try await delete(deleted, client)
         } catch {
-            throw deleted.isEmpty ? error : .invalid("\(error). Already changed: the offsets of \(deleted.abridged) were deleted")
+            throw .invalid("\(error). Already changed: the offsets were restored, and \(deleted.abridged) have the offset -1")
         }
     }
 
@@ -121,8 +129,8 @@ package struct OffsetRewind {
 }
 
 extension OffsetTimeline.Entry {
-    /// The committed offsets; for an event, those from before it.
+    /// The committed offsets; for an event, those from before it. Deleted topics are left out.
     var offsets: [TopicPartition: Int64] {
-        partitions.reduce(into: [:]) { offsets, row in offsets[row.place] = row.committed }
+        partitions.filter { !$0.isTopicDeleted }.reduce(into: [:]) { offsets, row in offsets[row.place] = row.committed }
     }
 }

@@ -1,6 +1,7 @@
 package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
+import NodeConfig
 
 /// A group's offset history as its coordinator reports it. Times are in milliseconds since the epoch.
 package struct OffsetTimeline: Sendable {
@@ -51,6 +52,8 @@ package struct OffsetTimeline: Sendable {
         package var metadata: String?
         /// The offset that an event committed; nil if it removed the offset.
         package var new: Int64?
+        /// Whether the topic has been deleted since. A new topic of the same name has other records, so the offsets do not apply to it.
+        package var isTopicDeleted = false
 
         package var place: TopicPartition { TopicPartition(topic, partition) }
     }
@@ -69,7 +72,7 @@ package struct OffsetTimeline: Sendable {
 
         /// What the entry says, in a few words.
         package var summary: String {
-            let topics = Set(partitions.map(\.topic)).sorted().abridged
+            let topics = Set(partitions.map { $0.isTopicDeleted ? "\($0.topic) (deleted)" : $0.topic }).sorted().abridged
             var parts = partitions.isEmpty ? [] : ["\(partitions.count == 1 ? "1 offset" : "\(partitions.count) offsets") of \(topics)"]
             if kind.isEvent {
                 let moves = partitions.compactMap { row in row.committed.flatMap { old in row.new.map { $0 - old } } }
@@ -78,6 +81,7 @@ package struct OffsetTimeline: Sendable {
                 if forward > 0 { parts.append("\(forward) forward") }
                 if back > 0 { parts.append("\(back) back") }
                 if new > 0 { parts.append("\(new) new") }
+                if kind == .reset, case let gone = partitions.count(where: { $0.new == nil }), gone > 0 { parts.append("\(gone) removed") }
             } else if !partitions.isEmpty {
                 parts.append("sum \(partitions.compactMap(\.committed).clampedSum)")
             }
@@ -102,28 +106,23 @@ package struct OffsetTimeline: Sendable {
     package var entries: [Entry]
     /// Its time is the coordinator's present.
     package var current: Entry
+    /// Whether the coordinator is dropping history now, because groups need its memory.
+    package var isShortOfMemory = false
 
     /// The entry that `undo-reset` undoes by default. The offsets of a deleted topic are of no use, and a consumer's start is no mistake.
     package var lastUndoable: Entry? { entries.last { [.reset, .offsetsDeleted, .groupDeleted, .expired].contains($0.kind) } }
 
     /// For each partition, the last known offset that was committed at or before `time`, unless it was deleted by then.
-    package func offsets(committedBy time: Int64) -> [TopicPartition: Int64] {
+    /// - Parameter ofDeletedTopics: true for only the topics that have been deleted since, and false for only the others.
+    package func offsets(committedBy time: Int64, ofDeletedTopics: Bool = false) -> [TopicPartition: Int64] {
         var offsets: [TopicPartition: Int64] = [:]
         for entry in entries + [current] {
-            for row in entry.partitions {
+            for row in entry.partitions where row.isTopicDeleted == ofDeletedTopics {
                 if let committed = row.committed, let at = row.committedAtMs, at <= time { offsets[row.place] = committed }
                 if entry.kind.isEvent, entry.atMs <= time { offsets[row.place] = row.new }
-                // A later topic of the same name has other records.
-                if entry.kind == .topicDeleted { offsets[row.place] = nil }
             }
         }
         return offsets
-    }
-
-    /// The topics that were deleted after an entry. Its offsets do not apply to a new topic of the same name.
-    func topicsDeleted(after entry: Entry) -> Set<String> {
-        let later = entries.drop(while: { $0.id != entry.id }).dropFirst().filter { $0.kind == .topicDeleted }
-        return Set(later.flatMap(\.partitions).map(\.topic))
     }
 
     package static func text(of time: Int64) -> String {
@@ -137,6 +136,33 @@ extension OffsetTimeline {
     /// Reads the history of a group. The group may have been deleted.
     /// - Throws: if the server keeps no history.
     package init(of group: String, _ client: KafkaClient) async throws(KafkaClientError) {
+        guard let timeline = try await Self.read(group, client) else {
+            throw .invalid(
+                "the coordinator of group \(group) keeps no offset history: only Martlet does, once all nodes run a release that has it")
+        }
+        self = timeline
+    }
+
+    /// Reads the history of a group that a user has named.
+    /// - Throws: also if nothing is known of the group, with the names of similar groups.
+    package init(ofKnown group: String, _ client: KafkaClient) async throws(KafkaClientError) {
+        self = try await OffsetTimeline(of: group, client)
+        guard entries.isEmpty, current.partitions.isEmpty else { return }
+        let problem = "group \(group) has neither offsets nor an offset history"
+        let names: [String]
+        do throws(KafkaClientError) {
+            names = try await client.listGroups().map(\.id)
+        } catch {
+            throw .invalid("\(problem); \(limitWords). Listing the groups to check its name failed: \(error)")
+        }
+        if names.contains(group) { throw .invalid("\(problem); \(limitWords)") }
+        let suggestion = Spelling.suggestion(for: group, among: names)
+        let advice = suggestion.isEmpty ? "; `martlet groups list` shows the existing groups." : suggestion
+        throw .invalid("\(problem), and no such group exists\(advice) If it was deleted: \(limitWords)")
+    }
+
+    /// Nil if the server keeps no history.
+    static func read(_ group: String, _ client: KafkaClient) async throws(KafkaClientError) -> OffsetTimeline? {
         let request = OffsetFetchRequest.with { request in
             request.groupId = group
             request.groups = [.with { ($0.groupId, $0.includeHistory) = (group, true) }]
@@ -147,13 +173,10 @@ extension OffsetTimeline {
             guard code.isNone else { throw .refused(code, about: "group \(group)", detail: nil) }
             return response.groups.first
         }
-        guard let response, response.historyRetentionMs >= 0, let current = response.history.last else {
-            throw .invalid(
-                "the coordinator of group \(group) keeps no offset history: only Martlet does, once all nodes run a release that has it")
-        }
-        self.init(
-            group: group, retentionMs: response.historyRetentionMs, entries: response.history.dropLast().map(Self.convert),
-            current: Self.convert(current))
+        guard let response, response.historyRetentionMs >= 0, let current = response.history.last else { return nil }
+        return OffsetTimeline(
+            group: group, retentionMs: response.historyRetentionMs, entries: response.history.dropLast().map(convert),
+            current: convert(current), isShortOfMemory: response.isHistoryShortOfMemory)
     }
 
     private static func convert(_ entry: OffsetFetchResponse.HistoryEntry) -> Entry {
@@ -166,7 +189,7 @@ extension OffsetTimeline {
                     Partition(
                         topic: topic.name, partition: row.partitionIndex, committed: hasOffset ? row.committedOffset : nil,
                         committedAtMs: hasOffset ? row.commitTimeMs : nil, metadata: text(row.metadata),
-                        new: row.newOffset >= 0 ? row.newOffset : nil))
+                        new: row.newOffset >= 0 ? row.newOffset : nil, isTopicDeleted: topic.isDeleted))
             }
         }
         return Entry(
@@ -183,6 +206,7 @@ extension OffsetTimeline {
     /// Why the history may have nothing.
     package var limitWords: String {
         guard retentionMs > 0 else { return "the history is turned off (offsets.history.retention.minutes)" }
+        if isShortOfMemory { return "the coordinator is short of memory, and keeps little of the history (limits.memory.bytes-max)" }
         return "the history covers at most \(retentionMs / 60_000) minutes (offsets.history.retention.minutes), "
             + "and less while the coordinator is short of memory"
     }

@@ -16,8 +16,9 @@ extension OffsetManager {
         response.groupId = group
         guard history.isSupported(decision) else { return decision.answer(reply, response) }
         response.historyRetentionMs = state.settings.historyRetentionMilliseconds
+        response.isHistoryShortOfMemory = history.isShortOfMemory
         do throws(EntryCodingError) {
-            for entry in state.image.history[group]?.entries ?? [] { response.history.append(try HistoryPayload.unpack(entry)) }
+            response.history = try HistoryPayload.unpack(state.image.history[group]?.entries ?? [], in: state.catalog)
             response.history.append(Self.currentEntry(offsetTable(of: group), at: decision.wallTime))
         } catch {
             (response.errorCode, response.history) = (.unknownServerError, [])

@@ -87,6 +87,71 @@ struct OffsetHistoryTests {
         host.expectConsistentHistory()
     }
 
+    @Test func offsetsOfADeletedTopicAreMarkedEvenIfTheGroupHadNoneWhenItWasDeleted() throws {
+        let host = OffsetsHost.withHistory()
+        func marks() throws -> [[String]] {
+            try host.historyResponse().history.dropLast().map { $0.topics.filter(\.isDeleted).map(\.name) }
+        }
+        for topic in ["t", "u"] { host.metadata.create(topic, partitions: 1) }
+        try host.commit("g", [("t", 0, 5000), ("u", 0, 7)])
+        try host.advance(.seconds(60))
+        #expect(try host.deleteGroup("g") == .none)
+        #expect(try marks() == [[], [], []])
+        host.metadata.change { $0.topics["t"] = nil }
+        #expect(try marks() == [["t"], ["t"], ["t"]])
+        host.metadata.create("t", partitions: 1)
+        try host.reset([3], connection: 2)
+        try host.changeLeader()
+        #expect(try marks() == [["t"], ["t"], ["t"], []])
+    }
+
+    @Test func aSampleBetweenATopicsRecreationAndTheRemovalOfItsOffsetsIsMarked() throws {
+        let host = OffsetsHost.withHistory(.withMember())
+        for topic in ["t", "u"] { host.metadata.create(topic, partitions: 1) }
+        try host.commit("g", [("t", 0, 5000), ("u", 0, 7)], generation: 3, member: "a")
+        try host.advance(.seconds(55))
+        try host.topicsDeleted(["u"])
+        host.metadata.create("t", partitions: 1)
+        try host.advance(.seconds(6))
+        try host.topicsDeleted(["t"])
+        #expect(try host.history() == ["topicDeleted 7>-1", "sample 5000", "topicDeleted 5000>-1"])
+        #expect(try host.historyResponse().history.dropLast().flatMap(\.topics).map(\.isDeleted) == [true, true, true])
+    }
+
+    @Test func committingMinusOneAndRemovingItIsOneEvent() throws {
+        let host = OffsetsHost.withHistory()
+        try host.reset([5, 6], connection: 1)
+        try host.reset([4, -1], connection: 2)
+        #expect(try host.deleteOffsets("g", [("t", [1])]) == [.none, .none])
+        #expect(try host.events().dropFirst() == ["reset 5>4 6>-1"])
+    }
+
+    @Test func withoutSpareMemoryTheNewestDeletedGroupsKeepTheirOffsets() throws {
+        let limit = 400_000
+        let host = OffsetsHost.withHistory(memoryMax: limit) { $0.historyReserveBytes = 2000 }
+        for group in ["a", "b", "c", "d"] { try host.reset([9], of: group, connection: 1) }
+        #expect(try !host.historyResponse().isHistoryShortOfMemory)
+        for user in ["bob", "eve"] {
+            host.client.user = "User:\(user)"
+            let codes = try host.commit(user, (0..<limit / 4 / OffsetTable.offsetBytes).map { ("t", Int32($0), 1) })
+            #expect(codes.allSatisfy { $0.isNone })
+        }
+        func kept() throws -> [String] { try ["a", "b", "c", "d"].filter { try host.history($0) == ["groupDeleted 9>-1"] } }
+        // Half of the reserve has room for two of these groups.
+        for group in ["a", "b", "c"] {
+            #expect(try host.deleteGroup(group) == .none)
+            host.skip(.seconds(1))
+        }
+        try host.advance(.seconds(900))
+        #expect(try host.historyResponse().isHistoryShortOfMemory)
+        #expect(try kept() == ["a", "b"])
+        #expect(try host.history("c").isEmpty)
+        #expect(try host.deleteGroup("d") == .none)
+        try host.advance(.seconds(900))
+        #expect(try kept() == ["b", "d"])
+        host.expectConsistentHistory()
+    }
+
     @Test func anExpiryThatTakesSeveralTurnsIsOneEvent() throws {
         let host = OffsetsHost.withHistory { $0.offsetsRemovedMax = 2 }
         try host.commit("g", (0..<5).map { ("t", $0, 10 + Int64($0)) }, version: 2, retention: 1000)
@@ -112,8 +177,11 @@ struct OffsetHistoryTests {
 
     @Test func samplesThinOutWithAgeAndFitTenKilobytes() throws {
         let host = OffsetsHost.withHistory(.withMember(sessionTimeoutMilliseconds: .max)) { $0.historyInterval = .seconds(900) }
+        // The id with the longest fingerprint.
+        let topic = AssignedTopic(id: KafkaUUID(high: 0, low: 2_000_000_000), name: "orders.payments.accepted-v2", partitionCount: 5)
+        host.metadata.change { $0.topics[topic.name] = topic }
         for step in 0..<8 * 96 {
-            let changes = (0..<5).map { ("orders.payments.accepted-v2", Int32($0), 123_456_789_000 + Int64(step)) }
+            let changes = (0..<5).map { (topic.name, Int32($0), 123_456_789_000 + Int64(step)) }
             try host.commit("g", changes, generation: 3, member: "a")
             try host.advance(.seconds(900))
         }
@@ -246,7 +314,7 @@ struct OffsetHistoryTests {
             for _ in 0..<500 {
                 var damaged = entry
                 damaged.payload = Array(ByteBuffer(bytes: entry.payload).damaged(using: &random).readableBytesView)
-                do throws(EntryCodingError) { _ = try HistoryPayload.unpack(damaged) } catch { errors += 1 }
+                do throws(EntryCodingError) { _ = try HistoryPayload.unpack([damaged], in: host.metadata.catalog) } catch { errors += 1 }
             }
         }
         #expect((1..<1000).contains(errors))

@@ -19,6 +19,8 @@ final class OffsetsHost {
     private(set) var confirmsLeadership = false
     private(set) var immediateEffects: [GroupEffect] = []
     var cluster = TestCluster()
+    /// It has no topics at first. The offset history reads their ids.
+    let metadata: TestMetadata
     /// The client that commits.
     var client = OffsetsHost.client
     /// The cluster's feature level.
@@ -39,10 +41,13 @@ final class OffsetsHost {
         self.settings = settings
         self.limits = limits
         self.mutant = mutant
+        let metadata = TestMetadata()
+        self.metadata = metadata
         committed = image
         random = SeededRandom(seed: seed)
         groups = ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: memoryMax))
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: memoryMax),
+            catalog: { metadata.catalog })
         groups.lead(image, at: now, in: TestCluster())
     }
 
@@ -90,7 +95,8 @@ final class OffsetsHost {
     /// The coordinator dies, and another begins with what is committed.
     func changeLeader() throws {
         groups.resign(.outcomeUnknown)
-        groups = ConsumerGroups(settings: settings, limits: limits, random: random.fork(), mutant: mutant)
+        groups = ConsumerGroups(
+            settings: settings, limits: limits, random: random.fork(), mutant: mutant, catalog: { [metadata] in metadata.catalog })
         groups.lead(try GroupsImage(encoded: committed.encoded), at: now, in: TestCluster())
     }
 

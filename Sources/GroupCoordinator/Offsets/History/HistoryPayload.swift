@@ -1,13 +1,14 @@
 import Coordination
 import Environment
 import KafkaMessages
+import KafkaProtocol
 import NIOCore
 
 /// Packs the offsets of a history entry, and unpacks them for OffsetFetch.
 ///
-/// A payload is the client (id, host and user) if its kind has one, and then topics until the end: a name, a count and that many
-/// partitions. In a sample, a partition has only its offset. In an event it has the old offset with its metadata and commit time, and the
-/// new offset. -1 stands for no offset.
+/// A payload is the client (id, host and user) if its kind has one, and then topics until the end: a name, a fingerprint of the topic's id,
+/// a count and that many partitions. In a sample, a partition has only its offset. In an event it has the old offset with its metadata and
+/// commit time, and the new offset. -1 stands for no offset.
 enum HistoryPayload {
     /// What an event did to one partition.
     struct Move {
@@ -20,10 +21,16 @@ enum HistoryPayload {
     /// Clients choose their ids, so the names are truncated.
     private static let nameBytesMax = 128
 
-    static func sample(of table: OffsetTable) -> Bytes {
+    /// Tells a topic from an earlier one of the same name, in a third of the bytes of its id. It is 0 if there is no such topic.
+    private static func fingerprint(of topic: String, in catalog: any GroupCatalog) -> Int64 {
+        catalog.topic(named: topic).map { Int64(($0.id.high ^ $0.id.low) % UInt64(Int32.max)) + 1 } ?? 0
+    }
+
+    static func sample(of table: OffsetTable, in catalog: any GroupCatalog) -> Bytes {
         var packed = PackedWriter(version)
         for topic in table.topics {
             packed.text(topic.name)
+            packed.signed(fingerprint(of: topic.name, in: catalog))
             packed.count(topic.partitions.count)
             for entry in topic.partitions {
                 packed.signed(Int64(entry.partition))
@@ -33,7 +40,7 @@ enum HistoryPayload {
         return packed.written
     }
 
-    static func event(_ kind: OffsetHistoryEntry.Kind, _ moves: [Move], by client: GroupClient?) -> Bytes {
+    static func event(_ kind: OffsetHistoryEntry.Kind, _ moves: [Move], by client: GroupClient?, in catalog: any GroupCatalog) -> Bytes {
         var packed = PackedWriter(version)
         if kind.hasClient {
             for name in [client?.clientID, client?.host, client?.user] { packed.text((name ?? "").prefix(bytesMax: nameBytesMax)) }
@@ -43,6 +50,7 @@ enum HistoryPayload {
             let run = rest.prefix { $0.partition.topic == topic }
             rest = rest.dropFirst(run.count)
             packed.text(topic)
+            packed.signed(fingerprint(of: topic, in: catalog))
             packed.count(run.count)
             for move in run {
                 packed.signed(Int64(move.partition.partition))
@@ -55,7 +63,25 @@ enum HistoryPayload {
         return packed.written
     }
 
-    static func unpack(_ entry: OffsetHistoryEntry) throws(EntryCodingError) -> OffsetFetchResponse.HistoryEntry {
+    /// Marks the topics that have been deleted since their entry, even if a new topic has the name.
+    static func unpack(_ entries: [OffsetHistoryEntry], in catalog: any GroupCatalog) throws(EntryCodingError)
+        -> [OffsetFetchResponse.HistoryEntry]
+    {
+        // An entry that was written between a topic's deletion and the removal of its offsets may have the new topic's fingerprint.
+        var deleted: Set<String> = []
+        var results: [OffsetFetchResponse.HistoryEntry] = []
+        for entry in entries.reversed() {
+            var result = try unpack(entry, in: catalog)
+            if entry.kind == .topicDeleted { deleted.formUnion(result.topics.map(\.name)) }
+            for index in result.topics.indices where deleted.contains(result.topics[index].name) { result.topics[index].isDeleted = true }
+            results.append(result)
+        }
+        return results.reversed()
+    }
+
+    private static func unpack(_ entry: OffsetHistoryEntry, in catalog: any GroupCatalog) throws(EntryCodingError)
+        -> OffsetFetchResponse.HistoryEntry
+    {
         var reader = EntryReader(ByteBuffer(bytes: entry.payload))
         return try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
             var result = OffsetFetchResponse.HistoryEntry()
@@ -71,6 +97,8 @@ enum HistoryPayload {
             while packed.bytesLeft > 0 {
                 var topic = OffsetFetchResponse.HistoryTopic()
                 topic.name = try packed.text()
+                let recorded = try packed.signed()
+                topic.isDeleted = recorded == 0 || recorded != fingerprint(of: topic.name, in: catalog)
                 for _ in 0..<(try packed.count(elementBytes: 2)) {
                     var partition = OffsetFetchResponse.HistoryPartition()
                     partition.partitionIndex = try packed.int32()

@@ -53,7 +53,10 @@ struct OffsetHistory: Equatable, Sendable {
     var nextID: UInt32 = 1
 
     /// The estimated memory; 0 without entries.
-    func footprint(of group: String) -> Int { entries.isEmpty ? 0 : entries.reduce(320 + group.utf8.count) { $0 + $1.footprint } }
+    func footprint(of group: String) -> Int { entries.isEmpty ? 0 : Self.baseBytes(of: group) + entries.footprint }
+
+    /// The estimated memory apart from the entries.
+    static func baseBytes(of group: String) -> Int { 320 + group.utf8.count }
 
     /// A change to an entry that does not exist is ignored.
     mutating func replay(_ change: OffsetHistoryChange) {

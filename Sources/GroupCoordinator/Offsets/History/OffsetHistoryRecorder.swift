@@ -9,6 +9,7 @@ import KafkaProtocol
 final class OffsetHistoryRecorder {
     private let state: GroupShardState
     private var consumers = StandaloneConsumers()
+    private var reserve: DeletedGroupReserve
     /// When the next sweep begins; nil if there is nothing to sweep.
     private var sweepAt: Instant?
     /// The groups that the current sweep has yet to visit, in descending order of name.
@@ -19,13 +20,16 @@ final class OffsetHistoryRecorder {
     /// Samples grow only while less than this many eighths of the coordinator's memory are in use, which leaves an eighth for events.
     private static let sampleEighths = 3
     /// The memory of one sample for each of its offsets, counting at least five. A group whose samples need more gets fewer of them.
-    private static let sampleBytesPerOffset = 34
+    private static let sampleBytesPerOffset = 35
     /// What a group's events may use even without spare memory.
     private static let eventBytesMin = 1024
     /// Removals of one kind that follow each other within this time are one event.
     private static let removalMilliseconds: Int64 = 10_000
 
-    init(state: GroupShardState) { self.state = state }
+    init(state: GroupShardState) {
+        self.state = state
+        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
+    }
 
     func lead(at now: Instant) {
         state.memory.shard.countSpare(state.image.history.reduce(0) { $0 + $1.value.footprint(of: $1.name) })
@@ -34,11 +38,15 @@ final class OffsetHistoryRecorder {
 
     func resign() {
         consumers = StandaloneConsumers()
+        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
         (sweepAt, unswept, hasChanges) = (nil, [], false)
     }
 
     /// A node that has a history knows that the cluster has the feature level, even if its metadata lags.
     func isSupported(_ decision: GroupDecision) -> Bool { decision.featureLevel >= .offsetHistory || !state.image.history.isEmpty }
+
+    /// Whether the history is shrinking because groups need the memory.
+    var isShortOfMemory: Bool { !state.memory.shard.hasSpareRoom(for: 0) }
 
     private func isOn(_ decision: GroupDecision) -> Bool { state.settings.historyRetentionMilliseconds > 0 && isSupported(decision) }
 
@@ -94,10 +102,10 @@ final class OffsetHistoryRecorder {
         let moves = changes.reversed().filter { seen.insert($0.partition).inserted }.reversed().map { change in
             HistoryPayload.Move(
                 partition: change.partition, old: table[change.partition.topic, change.partition.partition], new: change.offset.offset)
-        }.filter { $0.old?.offset != $0.new }
+        }.filter { $0.old?.offset ?? -1 != $0.new }
         guard !moves.isEmpty else { return }
         if !isReset { consumers.noteEntry(history(of: group).nextID, of: client.connection, in: group) }
-        add(isReset ? .reset : .forwardReset, moves, of: group, by: client, &decision)
+        add(event(isReset ? .reset : .forwardReset, moves, of: group, by: client, decision), of: group, by: client, &decision)
     }
 
     /// Keeps the first of a consumer's entries, which has the position from before the consumer started.
@@ -114,18 +122,15 @@ final class OffsetHistoryRecorder {
         _ decision: inout GroupDecision
     ) {
         guard !partitions.isEmpty, isOn(decision) else { return }
-        let table = offsets(of: group)
-        var seen: Set<GroupPartition> = []
-        let moves = partitions.filter { seen.insert($0).inserted }.map {
-            HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition])
-        }
+        let moves = removals(of: partitions, from: group)
+        guard !moves.isEmpty else { return }
         // A topic's deletion must follow all samples that have its offsets. An expiry stays one event even if a sample falls into it.
         let previous = kind == .expired ? history(of: group).events.last : history(of: group).entries.last
         guard !kind.hasClient, let last = previous, last.kind == kind,
             decision.wallTime.milliseconds <= last.time.milliseconds.saturatingAdd(Self.removalMilliseconds)
-        else { return add(kind, moves, of: group, by: client, &decision) }
+        else { return add(event(kind, moves, of: group, by: client, decision), of: group, by: client, &decision) }
         guard !last.isIncomplete else { return }
-        let payload = HistoryPayload.event(kind, moves, by: nil)
+        let payload = HistoryPayload.event(kind, moves, by: nil, in: state.catalog)
         let bytesMax = eventBytesMax(of: group, adding: payload.count)
         guard last.footprint + payload.count <= bytesMax else {
             return log(.amended(id: last.id, kind: kind, isIncomplete: true), of: group, &decision)
@@ -137,21 +142,42 @@ final class OffsetHistoryRecorder {
     /// A client is about to delete the group.
     func noteDeletion(of group: String, by client: GroupClient?, _ decision: inout GroupDecision) {
         guard isOn(decision), state.mutant != .deletionNotInHistory else { return }
-        // Nothing else limits the number of deleted groups.
-        guard state.memory.shard.hasSpareRoom(for: 0) else {
-            return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision)
+        let (former, isShort) = (history(of: group).entries.map(\.id), isShortOfMemory)
+        let moves = removals(of: offsets(of: group).changes.map(\.partition), from: group)
+        if !moves.isEmpty {
+            let entry = event(.groupDeleted, moves, of: group, by: client, decision)
+            let isReserved = reserve.admit(entry, of: group)
+            if isReserved || !isShort { add(entry, of: group, by: client, isReserved: isReserved, &decision) }
         }
-        noteRemoval(.groupDeleted, of: offsets(of: group).changes.map(\.partition), from: group, by: client, &decision)
+        // Nothing else limits the number of deleted groups.
+        if isShort { log(.dropped(ids: former), of: group, &decision) }
     }
 
-    private func add(
+    /// Removing an offset of -1 changes nothing for a consumer. An undo commits and then removes such offsets, and so stays one event.
+    private func removals(of partitions: [GroupPartition], from group: String) -> [HistoryPayload.Move] {
+        let table = offsets(of: group)
+        var seen: Set<GroupPartition> = []
+        return partitions.filter { seen.insert($0).inserted }.map { HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition]) }
+            .filter { $0.old?.offset != -1 }
+    }
+
+    private func event(
         _ kind: OffsetHistoryEntry.Kind, _ moves: [HistoryPayload.Move], of group: String, by client: GroupClient?,
-        _ decision: inout GroupDecision
+        _ decision: GroupDecision
+    ) -> OffsetHistoryEntry {
+        let payload = HistoryPayload.event(kind, moves, by: client, in: state.catalog)
+        return OffsetHistoryEntry(time: decision.wallTime, payload: payload, id: history(of: group).nextID, kind: kind)
+    }
+
+    /// - Parameter isReserved: whether the reserve has admitted the event, which then needs no spare memory.
+    private func add(
+        _ event: OffsetHistoryEntry, of group: String, by client: GroupClient?, isReserved: Bool = false, _ decision: inout GroupDecision
     ) {
-        var entry = OffsetHistoryEntry(
-            time: decision.wallTime, payload: HistoryPayload.event(kind, moves, by: client), id: history(of: group).nextID, kind: kind)
-        let bytesMax = eventBytesMax(of: group, adding: entry.footprint)
-        if entry.footprint > bytesMax { (entry.payload, entry.isIncomplete) = (HistoryPayload.event(kind, [], by: client), true) }
+        var entry = event
+        let bytesMax = isReserved ? state.limits.historyBytesMax : eventBytesMax(of: group, adding: entry.footprint)
+        if entry.footprint > bytesMax {
+            (entry.payload, entry.isIncomplete) = (HistoryPayload.event(entry.kind, [], by: client, in: state.catalog), true)
+        }
         let dropped = history(of: group).excessEvents(beyond: state.limits.historyEventsMax - 1, bytesMax: bytesMax - entry.footprint)
         // Add first: the ids of a history that has become empty start over.
         log(.added(entry), of: group, &decision)
@@ -180,8 +206,9 @@ final class OffsetHistoryRecorder {
             guard due <= decision.now else { return }
             let live = isOn(decision) ? state.image.groups.map { Name($0.name) } : []
             unswept = Set(live).union(state.image.history.map { Name($0.name) }).sorted(by: >).map(\.text)
+            reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: state.image)
             // Without changes, a sweep has only to drop what has expired.
-            let isBusy = hasChanges || !state.memory.shard.hasSpareRoom(for: 0)
+            let isBusy = hasChanges || isShortOfMemory
             sweepAt = unswept.isEmpty ? nil : decision.now + (isBusy ? interval : max(interval, state.settings.expiryInterval))
             hasChanges = false
         }
@@ -195,13 +222,14 @@ final class OffsetHistoryRecorder {
     private func sweep(_ group: String, _ decision: inout GroupDecision) {
         guard isOn(decision) else { return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision) }
         let (table, now) = (offsets(of: group), decision.wallTime)
-        if state.memory.shard.hasSpareRoom(for: 0) {
+        if !isShortOfMemory {
             if !table.isEmpty { sample(table, of: group, &decision) }
         } else {
             // Groups need the memory. Samples go first, and then events.
             let past = history(of: group)
             let samples = past.excessSamples(beyond: past.samples.count / 2, bytesMax: .max, at: now, interval: interval)
-            let eventBytes = max(table.isEmpty ? 0 : Self.eventBytesMin, past.events.footprint / 2)
+            let reserved = reserve.keeps(group) ? past.events.last?.footprint ?? 0 : 0
+            let eventBytes = max(table.isEmpty ? 0 : Self.eventBytesMin, reserved, past.events.footprint / 2)
             log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: .max, bytesMax: eventBytes) : samples), of: group, &decision)
         }
         let cutoff = WallTime(milliseconds: now.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
@@ -210,7 +238,7 @@ final class OffsetHistoryRecorder {
 
     /// Adds a sample unless the offsets are those of the last one, and thins out the older samples.
     private func sample(_ table: OffsetTable, of group: String, _ decision: inout GroupDecision) {
-        let payload = HistoryPayload.sample(of: table)
+        let payload = HistoryPayload.sample(of: table, in: state.catalog)
         let last = history(of: group).entries.last
         if let last, last.kind == .sample, last.payload == payload { return }
         let committedAt = table.topics.lazy.flatMap(\.partitions).map(\.offset.committedAt).max() ?? decision.wallTime

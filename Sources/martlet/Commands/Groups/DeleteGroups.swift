@@ -9,8 +9,8 @@ struct DeleteGroups: AsyncParsableCommand {
         commandName: "delete", abstract: "Delete groups and their committed offsets.",
         discussion: """
             On a Martlet cluster, `martlet groups undo-reset` brings the offsets back while the group's offset history is \
-            retained. Elsewhere, first save them with `martlet groups export`. On a terminal the command asks for confirmation, \
-            unless you give --yes.
+            retained. If the history has no room for them, the command warns and prints them. With other servers, first save them \
+            with `martlet groups export`. On a terminal the command asks for confirmation, unless you give --yes.
 
             EXAMPLES
               martlet groups delete old-app
@@ -51,6 +51,7 @@ struct DeleteGroups: AsyncParsableCommand {
             for group in groups {
                 var removed = 0
                 var wasThere = true
+                let check = await UndoCheck(of: group.id, client)
                 do throws(KafkaClientError) {
                     if !group.members.isEmpty {
                         removed = try await client.removeMembers(group.members, from: group.id, reason: "martlet groups delete --force")
@@ -67,6 +68,10 @@ struct DeleteGroups: AsyncParsableCommand {
                 case .table:
                     let members = removed > 0 ? ", \(removed) members removed" : ""
                     Console.line(wasThere ? "\(group.id) deleted\(members)" : "\(group.id) does not exist")
+                }
+                if wasThere, let warning = await check.deletionWarning(client) {
+                    Console.note(warning.text + (warning.offsets.isEmpty ? "" : ". Save these lines for `reset-offsets --from-file`:"))
+                    for line in warning.offsets { Console.note(line) }
                 }
             }
         }

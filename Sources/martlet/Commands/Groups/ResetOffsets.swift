@@ -97,6 +97,7 @@ struct ResetOffsets: AsyncParsableCommand {
             if committed.isEmpty {
                 Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
             }
+            if !committed.isEmpty, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if execute {
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)
@@ -114,7 +115,7 @@ struct ResetOffsets: AsyncParsableCommand {
             for description in try await client.describeGroups([group]) {
                 try GroupMessages.requireNoMembers(description, to: "resetting offsets")
             }
-            let timeline = try await OffsetTimeline(of: group, client)
+            let timeline = try await OffsetTimeline(ofKnown: group, client)
             let rewind = try await OffsetRewind(toCommitOf: time, in: timeline, only: try await topics.places(client), client)
             if execute { try await rewind.apply(client) }
             rewind.noteMissing()

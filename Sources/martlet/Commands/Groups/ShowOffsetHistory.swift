@@ -40,10 +40,7 @@ struct ShowOffsetHistory: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            let timeline = try await OffsetTimeline(of: group, client)
-            if timeline.entries.isEmpty, timeline.current.partitions.isEmpty {
-                throw KafkaClientError.invalid("group \(group) has neither offsets nor an offset history; \(timeline.limitWords)")
-            }
+            let timeline = try await OffsetTimeline(ofKnown: group, client)
             var entries = timeline.entries.filter { !noSamples || $0.kind.isEvent }
             if let id { entries = [try timeline.entry(id)] }
             if output == .json {
@@ -55,7 +52,7 @@ struct ShowOffsetHistory: AsyncParsableCommand {
                 ["ID", "TIME", "KIND", "OFFSETS", "BY"],
                 shown.map { [$0.kind == .current ? "-" : "\($0.id)", $0.time, $0.kind.words, $0.summary, $0.author ?? "-"] })
             if id != nil { for entry in entries { showPartitions(of: entry) } }
-            if timeline.retentionMs == 0 { Console.note(timeline.limitWords) }
+            if timeline.retentionMs == 0 || timeline.isShortOfMemory { Console.note(timeline.limitWords) }
         }
     }
 

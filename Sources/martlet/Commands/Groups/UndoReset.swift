@@ -9,8 +9,8 @@ struct UndoReset: AsyncParsableCommand {
             Without --execute the command only shows what it would do. The group must have no members: stop its consumers first. \
             The command also brings back a deleted group and expired offsets, whichever tool or client caused the change.
 
-            Undoing is itself a reset, so a second `undo-reset` undoes its commit. To go further back, take an id from `martlet groups \
-            history`.
+            Undoing is itself a reset, so a second `undo-reset` undoes the first. To go further back, take an id from `martlet groups \
+            history`. The offsets of a deleted topic are skipped, even if a new topic has its name.
 
             EXAMPLES
               martlet groups undo-reset orders-app
@@ -52,7 +52,7 @@ struct UndoReset: AsyncParsableCommand {
             for description in try await client.describeGroups([group]) {
                 try GroupMessages.requireNoMembers(description, to: "undoing a reset")
             }
-            let timeline = try await OffsetTimeline(of: group, client)
+            let timeline = try await OffsetTimeline(ofKnown: group, client)
             guard let entry = try id.map({ try timeline.entry($0) }) ?? timeline.lastUndoable else {
                 throw KafkaClientError.invalid("the offset history of group \(group) has no reset or deletion; \(timeline.limitWords)")
             }
@@ -84,6 +84,6 @@ extension [TopicSelection] {
 
 extension OffsetRewind {
     func noteMissing() {
-        if !missing.isEmpty { Console.note("skipped the partitions that no longer exist: \(missing.abridged)") }
+        if !missing.isEmpty { Console.note("skipped the partitions of topics that were deleted since: \(missing.abridged)") }
     }
 }
