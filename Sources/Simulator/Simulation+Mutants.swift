@@ -10,10 +10,13 @@ extension Simulation {
         case .repairRevivesRecords, .compactionPassesRecoveryPoint: false
         // `ArchiveOwnerTests` and `ArchiveUploadTests` catch these.
         case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
-            .archiveDelayRestarted, .lostManifestPageKept:
+            .archiveDelayRestarted, .lostManifestPageKept, .archiveMarkIgnored, .newerManifestOverwritten, .inheritedObjectsDeletedAtOnce,
+            .replacedObjectsDeletedAtOnce:
             false
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
+        // `SingleAddressTests` catches these.
+        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost: false
         // `LeaseTests` and `CatchUpTests` catch these.
         case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
         // Scripted regression tests catch these.

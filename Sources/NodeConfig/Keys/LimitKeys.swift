@@ -29,12 +29,14 @@ package enum LimitKeys {
         "limits.raft.in-flight-appends-max": .count(\.raft.inFlightAppendsMax),
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
+        "limits.archive.keep-inherited-ms": .duration(\.archive.keepInherited),
+        "limits.archive.keep-replaced-ms": .duration(\.archive.keepReplaced),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),
         "limits.archive.merge-objects-min": .count(\.archive.mergeObjectsMin),
         "limits.archive.stop-flush-max-ms": .duration(\.archive.stopFlushMax),
         "limits.archive.uploads-max": .count(\.archive.uploadsMax),
         "limits.archive.copies-bytes-max": .bytes64(\.archive.copiesBytesMax),
-        "limits.seaweedmq.stall-max-ms": .duration(\.publishingStallMax),
+        "limits.seaweedmq.stall-max-ms": .duration(\.seaweedmq.stallMax),
         "limits.snapshots.bytes-per-second": .bytes(\.snapshots.bytesPerSecond),
         "limits.record-log.tail-bytes-max": .bytes(\.recordLog.tailBytesMax),
         "limits.record-log.node-tail-bytes-max": .bytes(\.recordLog.nodeTailBytesMax),
@@ -77,6 +79,8 @@ package enum LimitKeys {
         "limits.groups.unheard-min-ms": .duration(\.groups.unheardMin),
         "limits.groups.members-per-connection-max": .count(\.groups.membersPerConnectionMax),
         "limits.groups.heartbeat-pause-ms": .duration(\.groups.heartbeatPause),
+        "limits.groups.heartbeat-rate-max": .count(\.groups.heartbeatRateMax),
+        "limits.groups.rebalance-stall-max-ms": .duration(\.groups.rebalanceStallMax),
         "limits.groups.reconnect-wait-ms": .duration(\.groups.reconnectWait),
         "limits.groups.inline-assignment-max": .count(\.groups.inlineAssignmentMax),
         "limits.groups.expressions-max": .count(\.groups.expressionsMax),
@@ -90,6 +94,8 @@ package enum LimitKeys {
         "limits.connections.stalled-frame-max-ms": .duration(\.connections.stalledFrameMax),
         "limits.connections.handshake-max-ms": .duration(\.connections.handshakeMax),
         "limits.connections.linger-max-ms": .duration(\.connections.lingerMax),
+        "limits.connections.proxy-header-max-ms": .duration(\.connections.proxyHeaderMax),
+        "limits.connections.proxy-header-bytes-max": .bytes(\.connections.proxyHeaderBytesMax),
     ]
 
     /// Descriptions of the defaults that depend on the machine.
