@@ -4,7 +4,7 @@ Both compare a node that keeps the history with one that does not (`offsets.hist
 consumer, which costs the history more than a member does.
 
 - speed: the two nodes take turns with short bursts of commits, so that a change in the machine's speed affects both alike.
-- memory: 10,000 groups commit while the node samples every 300 ms, until they have all their samples.
+- memory: 10,000 groups commit while the node samples every 1.5 s, until they have all their samples.
 """
 
 import contextlib
@@ -28,7 +28,7 @@ GROUPS = 10_000
 SAMPLES = 48
 BURSTS = 300
 BURST_SIZE = 1000
-INTERVAL_MS = 300
+INTERVAL_MS = 1500
 
 
 @contextlib.contextmanager
