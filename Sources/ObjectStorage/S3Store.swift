@@ -18,6 +18,8 @@ package final class S3Store: ObjectStore {
 
     /// The consecutive pages without a name after which a listing counts as endless. Each skips up to 1,000 deleted objects.
     private static let emptyPagesMax = 10_000
+    /// The bytes at an object's end that are requested again if its response has no ETag.
+    private static let comparedBytes = 256
 
     package convenience init(_ settings: StoreSettings, clock: any Environment.Clock) {
         self.init(
@@ -142,12 +144,25 @@ package final class S3Store: ObjectStore {
     /// A store may ignore the range, and send the whole object with status 200.
     private func get(_ name: String, range: String? = nil) throws(ObjectStoreError) -> StoreResponse {
         try requests.retry { _ throws(ObjectStoreError) in
-            let response = try requests.send(.GET, name, range.map { [("range", "bytes=\($0)")] } ?? [])
-            // The range begins past the end of the object.
-            if response.status == 416, range != nil { return StoreResponse(status: 206, content: ByteBuffer()) }
-            if let error = response.error(address) { throw error }
+            let response = try getOnce(name, range: range)
+            guard !response.isFromStore else { return response }
+            // Any web server can respond with status 200, and its text must not count as a damaged object.
+            let end = try getOnce(name, range: "-\(Self.comparedBytes)")
+            guard end.status == 206, end.content.readableBytesView.elementsEqual(response.content.readableBytesView.suffix(Self.comparedBytes))
+            else {
+                throw ObjectStoreError.unavailable(
+                    "status \(response.status) without the object \(name): the endpoint is not an S3 API, or a proxy responds in its place")
+            }
             return response
         }
+    }
+
+    private func getOnce(_ name: String, range: String?) throws(ObjectStoreError) -> StoreResponse {
+        let response = try requests.send(.GET, name, range.map { [("range", "bytes=\($0)")] } ?? [])
+        // The range begins past the end of the object.
+        if response.status == 416, range != nil { return StoreResponse(status: 206, content: ByteBuffer()) }
+        if let error = response.error(address) { throw error }
+        return response
     }
 
     package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {

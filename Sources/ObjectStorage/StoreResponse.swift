@@ -42,6 +42,9 @@ struct StoreResponse {
         }
     }
 
+    /// Whether a successful response to a GET looks like an object store's: it is a range, or it has a strong ETag.
+    var isFromStore: Bool { status == 206 || headers.first(name: "etag").map { !$0.hasPrefix("W/") } == true }
+
     /// Whether the store does not know the credentials, or no longer.
     var rejectsCredentials: Bool {
         (status == 400 || status == 403)

@@ -25,11 +25,37 @@ package struct ArchiveInventory: Sendable {
         }
     }
 
+    /// What the archive has for a restore of one topic to a recovery point.
+    package enum TopicPoint: Sendable {
+        /// The topic has no ends if it was created after the point.
+        case found(RecoveryPoint, ends: [Int64], offsets: [RecoveryPoint.GroupOffsets])
+        /// No point was taken of the topic.
+        case uncovered
+        /// The text names the file.
+        case lost(String)
+
+        package var ends: [Int64]? { if case .found(_, let ends, _) = self { ends } else { nil } }
+        package var loss: String? { if case .lost(let text) = self { text } else { nil } }
+    }
+
+    /// The recovery point that one owner has published.
+    private struct Published: Sendable {
+        var ownerEpoch: UInt32
+        /// Empty if even that is lost.
+        var clusterID: String
+        /// nil if it is lost.
+        var point: RecoveryPoint?
+        /// By topic name.
+        var offsets: [String: [RecoveryPoint.GroupOffsets]] = [:]
+    }
+
     /// nil if the archive is empty, or was written by Martlet 0.2.0.
     package let owner: ArchiveOwner?
     package let manifest: ClusterManifest?
+    /// nil if the owner did not get the archive by a restore.
+    package let handover: Handover?
     /// The newest first.
-    package let points: [RecoveryPoint]
+    private let published: [Published]
     /// Sorted by name.
     package let entries: [Entry]
 
@@ -47,7 +73,8 @@ package struct ArchiveInventory: Sendable {
         let owner = try ArchiveOwner.read(in: store)
         self.owner = owner
         // The points come before any partition's manifest, which therefore reaches them even if the owner is running.
-        points = try owner.map { try RecoveryPoint.all(throughOwnerEpoch: $0.epoch, in: store) } ?? []
+        published = try stride(from: owner?.epoch ?? 0, to: 0, by: -1).compactMap { try Self.readPoint(ownerEpoch: $0, in: store) }
+        handover = try owner.flatMap { try Handover.read(of: $0, in: store) }
         let manifest = try owner.flatMap { try ClusterManifest.read(ownerEpoch: $0.epoch, in: store) }
         self.manifest = manifest
         var listed = try Self.listObjects(in: store)
@@ -64,6 +91,20 @@ package struct ArchiveInventory: Sendable {
         }
         self.entries = entries.sorted { ($0.topic.name, $0.topic.id) < ($1.topic.name, $1.topic.id) }
     }
+
+    private static func readPoint(ownerEpoch: UInt32, in store: any ObjectStore) throws -> Published? {
+        switch try RecoveryPoint.file(ownerEpoch: ownerEpoch).read(in: store) {
+        case .absent: return nil
+        case .lost(let note): return Published(ownerEpoch: ownerEpoch, clusterID: note)
+        case .intact(let body, _):
+            let point = try RecoveryPoint(decoding: body)
+            let offsets = Dictionary(grouping: point.offsets, by: \.topic)
+            return Published(ownerEpoch: ownerEpoch, clusterID: point.clusterID, point: point, offsets: offsets)
+        }
+    }
+
+    /// The recovery points that are not lost, the newest first.
+    package var points: [RecoveryPoint] { published.compactMap(\.point) }
 
     /// Whether no cluster has ever used the archive.
     package var isEmpty: Bool { owner == nil && entries.isEmpty }
@@ -90,35 +131,56 @@ package struct ArchiveInventory: Sendable {
         return entries.max { rank($0.topic) < rank($1.topic) }
     }
 
-    /// The newest recovery point that covers a topic, and the topic as the point has it.
+    /// The newest recovery point that covers a topic. An earlier owner's point never stands in for a lost one.
     /// - Parameter excluded: a cluster whose points do not count.
-    /// - Returns: nil if there is none. The topic has no ends if it was created after the point.
-    package func point(
-        for topic: ClusterManifest.Topic, excluding excluded: String? = nil
-    ) -> (point: RecoveryPoint, topic: RecoveryPoint.Topic)? {
-        for point in points where point.clusterID != excluded {
-            if let found = point.topics.first(where: { $0.id == topic.id }) { return (point, found) }
-            if point.otherTopics.contains(topic.id) { return nil }
-            if point.clusterID == topic.clusterID, !topic.isRestored {
-                return (point, RecoveryPoint.Topic(name: "", id: topic.id, ends: []))
+    package func point(for topic: ClusterManifest.Topic, excluding excluded: String? = nil) -> TopicPoint {
+        for item in published where item.clusterID != excluded {
+            guard let point = item.point else {
+                // A later owner's point does not cover a topic that has never left its first cluster.
+                if !topic.isRestored, !topic.clusterID.isEmpty, !item.clusterID.isEmpty, item.clusterID != topic.clusterID { continue }
+                return .lost(RecoveryPoint.file(ownerEpoch: item.ownerEpoch).loss(of: "the recovery point"))
             }
+            if let found = point.topics.first(where: { $0.id == topic.id }) {
+                return .found(point, ends: found.ends, offsets: item.offsets[found.name] ?? [])
+            }
+            if point.otherTopics.contains(topic.id) { return .uncovered }
+            if point.clusterID == topic.clusterID, !topic.isRestored { return .found(point, ends: [], offsets: []) }
         }
-        return nil
+        return .uncovered
     }
 
-    /// The groups' offsets for a topic at its recovery point. If that has none, an earlier owner's point may: the later owner was then lost
-    /// before its restore had committed them.
-    package func offsets(of topic: ClusterManifest.Topic, excluding excluded: String?) -> [RecoveryPoint.GroupOffsets] {
-        for point in points where point.clusterID != excluded {
-            guard let name = point.topics.first(where: { $0.id == topic.id })?.name else { continue }
-            let found = point.offsets.filter { $0.topic == name }
-            if !found.isEmpty { return found }
-        }
-        return []
+    /// Set if the cluster manifest of an owner that has come as far as a recovery point is lost.
+    package var manifestLoss: String? {
+        guard let newest = published.first, manifest == nil || manifest?.clusterID != newest.clusterID && newest.clusterID == owner?.clusterID
+        else { return nil }
+        let result =
+            manifest == nil
+            ? "only the topics that the store lists are found" : "its newer topics count as deleted, and must be restored by id"
+        return "the owner's cluster manifest is lost (\(ClusterManifest.name(ownerEpoch: newest.ownerEpoch)).a and .b), so \(result)"
     }
 
-    /// Whether the cluster's part of the manifest is lost, although an owner has come as far as a recovery point.
-    package var lacksManifest: Bool { manifest == nil && !points.isEmpty }
+    /// The owner epochs of the cluster manifests that a restore into a cluster applies, the newest first.
+    package func waitingManifestEpochs(for target: String) -> [UInt32] {
+        let earlier = handover?.manifestEpochs ?? []
+        guard owner?.clusterID != target, let manifest, !earlier.contains(manifest.ownerEpoch) else { return earlier }
+        return manifest.clusterID.isEmpty ? earlier : [manifest.ownerEpoch] + earlier
+    }
+
+    /// Reads the manifests of ``waitingManifestEpochs(for:)``. Blocks.
+    /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
+    package func waitingManifests(for target: String, in store: any ObjectStore) throws -> (manifests: [ClusterManifest], losses: [String]) {
+        var (manifests, losses) = ([ClusterManifest](), [String]())
+        for epoch in waitingManifestEpochs(for: target) {
+            let name = ClusterManifest.name(ownerEpoch: epoch)
+            guard let file = try ManifestCopies(name, as: .cluster, in: store).newest else {
+                losses.append("the settings, users, ACLs and quotas of an earlier owner are lost (\(name).a and .b)")
+                continue
+            }
+            let manifest = try ClusterManifest(decoding: file.body)
+            if manifest.clusterID != target { manifests.append(manifest) }
+        }
+        return (manifests, losses)
+    }
 
     /// Makes a cluster the archive's owner. Read the inventory again afterwards, because the former owner may have changed the archive
     /// until then. Blocks.

@@ -15,6 +15,9 @@ package struct TopicRestore: Sendable {
         package var passesEnds = false
 
         package init(target: String) { self.target = target }
+
+        /// The cluster whose recovery points do not count. The target's own point lacks the offsets of a restore that was interrupted.
+        package var excludedCluster: String? { isReadOnly ? nil : target }
     }
 
     package struct Part: Sendable {
@@ -39,7 +42,7 @@ package struct TopicRestore: Sendable {
     package let parts: [Part]
     /// nil if the topic is restored whole.
     package let point: RecoveryPoint?
-    /// The groups' offsets at that point.
+    /// The groups' offsets in that point.
     package let offsets: [RecoveryPoint.GroupOffsets]
     private let options: Options
 
@@ -52,10 +55,8 @@ package struct TopicRestore: Sendable {
     package static func plan(
         _ entries: [ArchiveInventory.Entry], of inventory: ArchiveInventory, _ options: Options, in store: any ObjectStore
     ) throws -> [TopicRestore] {
-        // The target's own point lacks the offsets of a restore that was interrupted.
-        let excluded: String? = options.isReadOnly ? nil : options.target
-        let points = entries.map { inventory.point(for: $0.topic, excluding: excluded) }
-        let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1?.topic.ends.count ?? 0) : 0 }
+        let points = entries.map { inventory.point(for: $0.topic, excluding: options.excludedCluster) }
+        let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1.ends?.count ?? 0) : 0 }
         let all = entries.indices.flatMap { topic in (0..<counts[topic]).map { (topic: topic, index: $0) } }
         let epoch = inventory.owner?.epoch ?? 0
         let histories = try store.mapConcurrently(all) { topic, index in
@@ -64,7 +65,7 @@ package struct TopicRestore: Sendable {
         }
         // One partition after another, because each probes concurrently. Normally the listing leaves nothing to probe.
         let found = try zip(all, histories).map { at, history in
-            let ends = points[at.topic]?.topic.ends
+            let ends = points[at.topic].ends
             return try part(
                 history, listed: entries[at.topic].listed[Int32(at.index)] ?? [],
                 recoveryEnd: ends.map { at.index < $0.count ? $0[at.index] : 0 }, ownerEpoch: epoch, options, in: store)
@@ -74,10 +75,11 @@ package struct TopicRestore: Sendable {
         }[...]
         return entries.indices.map { number in
             defer { parts = parts.dropFirst(counts[number]) }
-            let at = options.isLatest || !entries[number].topic.isArchived ? nil : points[number]
-            return TopicRestore(
-                entry: entries[number], parts: Array(parts.prefix(counts[number])), point: at?.point,
-                offsets: at?.point == nil ? [] : inventory.offsets(of: entries[number].topic, excluding: excluded), options: options)
+            let (entry, own) = (entries[number], Array(parts.prefix(counts[number])))
+            guard !options.isLatest, entry.topic.isArchived, case .found(let point, _, let offsets) = points[number] else {
+                return TopicRestore(entry: entry, parts: own, point: nil, offsets: [], options: options)
+            }
+            return TopicRestore(entry: entry, parts: own, point: point, offsets: offsets, options: options)
         }
     }
 

@@ -26,10 +26,21 @@ package enum StartPoint: Hashable {
     }
 
     private static func time(_ text: String) -> Date? {
+        guard isInCalendar(text) else { return nil }
         let formatter = ISO8601DateFormatter()
         if let time = formatter.date(from: text) { return time }
         formatter.formatOptions.insert(.withFractionalSeconds)
         return formatter.date(from: text)
+    }
+
+    /// The formatter would take 31 February for a day in March. It may still reject a text that passes.
+    private static func isInCalendar(_ text: String) -> Bool {
+        let fields = text.split { !$0.isNumber }.prefix(6).compactMap { Int($0) }
+        guard fields.count == 6, (1...12).contains(fields[1]) else { return false }
+        let isLeapYear = fields[0] % 4 == 0 && (fields[0] % 100 != 0 || fields[0] % 400 == 0)
+        let days = [31, isLeapYear ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][fields[1] - 1]
+        // RFC 3339 allows a leap second.
+        return (1...days).contains(fields[2]) && fields[3] < 24 && fields[4] < 60 && fields[5] <= 60
     }
 
     /// Resolves the start point in a partition. A timestamp later than all records resolves to the end offset.

@@ -10,7 +10,7 @@ import Replication
 import Storage
 
 /// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
-/// its content changes.
+/// its content changes. Each shard's `OffsetFileIndex` records which files should exist, and an audit writes missing ones again.
 ///
 /// Files of groups that this cluster does not know are kept, because an earlier cluster may have left them for this one. The file of a
 /// group that was deleted just as its coordinator failed is therefore kept too.
@@ -28,6 +28,8 @@ final class OffsetExporter: CoreService {
         let term: Term
         /// By file name. Groups without a file have no entry.
         var copies: [String: Copy]
+        /// Whether the index may lack a file.
+        var isIndexOutdated = false
     }
 
     private struct Export: Sendable {
@@ -43,6 +45,8 @@ final class OffsetExporter: CoreService {
     private static let roundIntervalMax: Duration = .seconds(60)
     /// Groups in one job.
     private static let filesMax = 100
+    /// Consecutive failures from which the health verdict shows the cause.
+    private static let failuresReported = 3
 
     private let context: CoreContext
     private let archive: OwnedArchive
@@ -60,9 +64,15 @@ final class OffsetExporter: CoreService {
     private var round: ArraySlice<(shard: RaftGroupID, group: String)> = []
     /// The latest flush for which a round has begun.
     private var flushSerial = 0
+    /// The owner epoch under which ``shards`` were written; nil while the cluster keeps no indexes.
+    private var ownerEpoch: UInt32?
+    /// A round that ends from then on checks that the files exist.
+    private var nextAudit: Instant
+    private var isLossReported = false
 
     init(_ context: CoreContext, store: OwnedArchive) {
         (self.context, archive) = (context, store)
+        nextAudit = context.environment.clock.now + context.node.configuration.limits.archive.auditInterval
         participant = context.node.gateway.archive.flushes.addParticipant()
     }
 
@@ -78,6 +88,7 @@ final class OffsetExporter: CoreService {
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
         if !isWriting {
             noteShardsAndTopics()
+            if serial ?? 0 > flushSerial { nextAudit = now }
             if serial ?? 0 > flushSerial || now >= nextRound { beginRound(at: now) }
             flushSerial = max(flushSerial, serial ?? 0)
         }
@@ -97,6 +108,9 @@ final class OffsetExporter: CoreService {
         let wanted = mayWrite ? topics : []
         let hasNewTopic = !wanted.isSubset(of: examined)
         examined = wanted
+        var epoch: UInt32?
+        if usesManifest, case .owned(let owned) = archive.standing { epoch = owned }
+        if epoch != ownerEpoch { (ownerEpoch, shards) = (epoch, [:]) }
         var led: [RaftGroupID: Shard] = [:]
         for shard in context.gateway.coordinators.all where shard.isLeading {
             let known = shards[shard.group].flatMap { $0.term == shard.replica.term ? $0 : nil }
@@ -146,15 +160,18 @@ final class OffsetExporter: CoreService {
 
     private func writeNext() {
         let exports = takeExports()
-        guard !exports.isEmpty else { return failures = 0 }
+        guard !exports.isEmpty else { return updateIndexes() }
         let store: any ObjectStore = usesManifest ? archive : archive.base
         isWriting = true
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ in
-            Self.write(exports, to: store)
-        } done: { [weak self] (result: (done: [Export], failure: ObjectStoreError?)) in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [ownerEpoch] environment in
+            Self.write(exports, ownerEpoch: ownerEpoch, at: environment.clock.wallTime, to: store)
+        } done: { [weak self] (result: (done: [Export], failure: String?)) in
             guard let self else { return }
             isWriting = false
             for export in result.done where shards[export.shard]?.term == export.term {
+                if export.copy != nil, shards[export.shard]?.copies[export.file.name] ?? .unknown == .unknown {
+                    shards[export.shard]?.isIndexOutdated = true
+                }
                 shards[export.shard]?.copies[export.file.name] = export.copy
             }
             if let failure = result.failure {
@@ -165,21 +182,95 @@ final class OffsetExporter: CoreService {
         }
     }
 
-    private func retry(_ exports: ArraySlice<Export>, after failure: ObjectStoreError) {
+    /// Ends a round: adds the new files to their shards' indexes, and checks that all files exist if an audit is due.
+    private func updateIndexes() {
+        let now = context.environment.clock.now
+        let isAudit = now >= nextAudit
+        let due = shards.filter { $0.value.isIndexOutdated || isAudit && !$0.value.copies.isEmpty }.sorted { $0.key < $1.key }
+        let following = isAudit ? now + context.node.configuration.limits.archive.auditInterval : nextAudit
+        guard let ownerEpoch, !due.isEmpty else {
+            nextAudit = following
+            return succeed()
+        }
+        let indexes = due.map { (OffsetFileIndex(shard: $0.key.rawValue, ownerEpoch: ownerEpoch), $0.value.copies) }
+        let (ids, store) = (due.map(\.key), archive)
+        isWriting = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Result<[[String]], any Error> in
+            Result {
+                let (listed, time) = (isAudit ? Set(try store.names(OffsetFile.prefix)) : nil, environment.clock.wallTime)
+                return try store.mapConcurrently(indexes) { index, copies in
+                    try index.add(Set(copies.filter { $0.value != .unknown }.keys), checking: listed, at: time, in: store)
+                }
+            }
+        } done: { [weak self] (result: Result<[[String]], any Error>) in
+            guard let self else { return }
+            isWriting = false
+            switch result {
+            case .failure(let error): retry([], after: "\(error)")
+            case .success(let missing):
+                nextAudit = following
+                for id in ids { shards[id]?.isIndexOutdated = false }
+                if missing.allSatisfy(\.isEmpty) { succeed() } else { writeAgain(Array(zip(ids, missing))) }
+            }
+        }
+    }
+
+    /// Reports files that the store has lost, until a round has replaced them.
+    private func writeAgain(_ missing: [(RaftGroupID, [String])]) {
+        for (id, names) in missing where !names.isEmpty {
+            guard let shard = context.gateway.coordinators[id] else { continue }
+            for name in names { shards[id]?.copies[name] = .unknown }
+            let files = Set(names)
+            for (name, group) in shard.image.groups.inOrder where files.contains(OffsetFile(group: name, offsets: group.offsets).name) {
+                shard.logic.offsets.copyAgain(name)
+            }
+        }
+        let names = missing.flatMap(\.1)
+        let text = "the archive lacks \(names.count) offset file\(names.count == 1 ? "" : "s"), beginning with \(names.first ?? "")"
+        context.environment.log(.error, text)
+        let remedy = "the node writes them again: run `martlet archive flush` to see why that fails, and find out what deleted them"
+        context.node.problems.set(problemKey, NodeProblem(.archiveIncomplete, text, remedy: remedy))
+        isLossReported = true
+        beginRound(at: context.environment.clock.now)
+    }
+
+    private var problemKey: String { "offset files \(context.index)" }
+
+    private func succeed() {
+        if failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: nil, of: problemKey) }
+        if isLossReported { context.node.problems.set(problemKey, nil) }
+        (failures, isLossReported) = (0, false)
+    }
+
+    private func retry(_ exports: ArraySlice<Export>, after failure: String) {
         // A request that seemed to fail may have taken effect.
         if let first = exports.first { shards[first.shard]?.copies[first.file.name] = .unknown }
         let left: [(shard: RaftGroupID, group: String)] = exports.map { ($0.shard, $0.file.group) } + round
         // If a shard has another leader by now, that leader copies all groups anyway.
         for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
         round = []
-        if failures == 0 { context.environment.log(.warning, "committed offsets cannot be copied into the archive: \(failure)") }
+        let text = "committed offsets cannot be copied into the archive: \(failure)"
+        if failures == 0 { context.environment.log(.warning, text) }
         failures += 1
+        if failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: text, of: problemKey) }
         nextRound = context.environment.clock.now + min(Self.roundIntervalMax, Self.interval * (1 << min(failures, 5)))
     }
 
     /// Blocks.
     /// - Returns: the exports before the first failure, with what the store has now.
-    private static func write(_ exports: [Export], to store: any ObjectStore) -> (done: [Export], failure: ObjectStoreError?) {
+    private static func write(
+        _ exports: [Export], ownerEpoch: UInt32?, at now: WallTime, to store: any ObjectStore
+    ) -> (done: [Export], failure: String?) {
+        if let ownerEpoch {
+            let removed = Dictionary(grouping: exports.filter(\.file.offsets.isEmpty), by: \.shard).sorted { $0.key < $1.key }
+            do {
+                _ = try store.mapConcurrently(removed.map { ($0.key.rawValue, $0.value.map(\.file.name)) }) { shard, names in
+                    try OffsetFileIndex(shard: shard, ownerEpoch: ownerEpoch).remove(names, at: now, in: store)
+                }
+            } catch {
+                return ([], "\(error)")
+            }
+        }
         var done: [Export] = []
         for var export in exports {
             let content = export.file.content
@@ -191,7 +282,7 @@ final class OffsetExporter: CoreService {
                     try store.replace(export.file.name, content)
                 }
             } catch {
-                return (done, error)
+                return (done, "\(error)")
             }
             export.copy = copy
             done.append(export)

@@ -21,6 +21,8 @@ final class RecoveryAttempt {
     private let context: CoreContext
     private let store: OwnedArchive
     private let number: UInt64
+    /// The metadata's Raft group, with the controller's term.
+    private let controller: RecoveryMark
     private let published: RecoveryPoint?
     private let done: (RecoveryPoint?) -> Void
     private let topics: [TopicRecord]
@@ -46,6 +48,7 @@ final class RecoveryAttempt {
         done: @escaping (RecoveryPoint?) -> Void
     ) {
         (self.number, self.published, self.context, self.store, self.done) = (number, published, context, store, done)
+        controller = RecoveryMark(group: .metadata, term: context.gateway.controller?.replica.term.rawValue ?? 0)
         let image = context.gateway.metadata
         let all = image.topicNamesInOrder.compactMap { image.topics[$0] }
         topics = all.filter(\.uploadsRecords)
@@ -61,6 +64,7 @@ final class RecoveryAttempt {
             guard let leader = currentLeader(of: mark.group) else { return fail("\(name(of: mark.group)) has no leader") }
             leaders[mark.group] = leader
         }
+        leaders[.metadata] = context.nodeID
         isHolding = true
         holdCommits()
     }
@@ -97,7 +101,9 @@ final class RecoveryAttempt {
         send(RecoveryOffsetsCall(attempt: number, shard: shard, topics: topics.map(\.name)), to: leader) { attempt, response in
             guard let bytes = response ?? nil else { return attempt.fail("\(attempt.name(of: shard)) does not send its offsets") }
             do throws(ArchiveObjectError) {
-                attempt.point.offsets += try RecoveryPoint(decoding: bytes).offsets
+                let offsets = try RecoveryPoint(decoding: bytes).offsets
+                attempt.point.offsets += offsets
+                if !offsets.isEmpty { attempt.point.groupShards.append(shard.rawValue) }
             } catch {
                 return attempt.fail("the offsets of \(attempt.name(of: shard)) cannot be read: \(error)")
             }
@@ -114,8 +120,9 @@ final class RecoveryAttempt {
             // Even if a deposed leader has reported this, the point in the archive stays valid.
             if same == point { return finish(with: published) }
         }
-        require(.confirmLeadership, of: reported(transactionShards + groupShards + partitions), else: "has changed its leader") {
-            attempt, _ in
+        // The controller confirms too. The point of a later controller, which replaces this one, is then never older.
+        let all = [controller] + reported(transactionShards + groupShards + partitions)
+        require(.confirmLeadership, of: all, else: "has changed its leader") { attempt, _ in
             attempt.awaitUploads(of: attempt.reported(attempt.partitions), pause: Self.uploadPauses.lowerBound)
         }
     }
@@ -145,16 +152,16 @@ final class RecoveryAttempt {
 
     private func publish() {
         status = "the object store does not respond"
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store, point] _ -> ObjectStoreError? in
-            do throws(ObjectStoreError) {
-                try store.replace(RecoveryPoint.name(ownerEpoch: try store.confirm()), point.encoded)
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store, point, term = controller.term] environment -> String? in
+            do {
+                try point.publish(ownerEpoch: try store.confirm(), term: term, at: environment.clock.wallTime, in: store)
                 return nil
             } catch {
-                return error
+                return "\(error)"
             }
         } done: { [weak self] failure in
             guard let self else { return }
-            if let failure { fail("\(failure)") } else { finish(with: point) }
+            if let failure { fail(failure) } else { finish(with: point) }
         }
     }
 
@@ -181,7 +188,7 @@ final class RecoveryAttempt {
         for topic in topics {
             if let index = topic.partitions.firstIndex(where: { $0.group == group }) { return "partition \(topic.name)-\(index)" }
         }
-        return "coordinator shard \(group)"
+        return group == .metadata ? "the cluster metadata" : "coordinator shard \(group)"
     }
 
     /// Runs a step on the leaders that the attempt began with, and fails the attempt unless it succeeds on all Raft groups.

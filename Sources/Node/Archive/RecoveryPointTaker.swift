@@ -7,6 +7,8 @@ import Replication
 
 /// Decides when the controller takes a recovery point: when it has become the controller, once per `delay-max`, and for each flush. Runs on
 /// the home core.
+///
+/// An idle cluster does not rewrite its point, so the taker checks at the audit interval that the store still has it.
 final class RecoveryPointTaker: CoreService {
     /// What is valid while this node is the controller and topics upload records.
     private final class Duty {
@@ -20,8 +22,10 @@ final class RecoveryPointTaker: CoreService {
         var failures = 0
         /// The newest flush for which an attempt has begun, and the newest for which one has succeeded.
         var flushes = (begun: 0, served: 0)
+        /// When the published point is looked for in the store; nil while that is under way.
+        var auditDue: Instant?
 
-        init(at now: Instant) { (due, currentAt) = (now, now) }
+        init(at now: Instant, auditDue: Instant) { (due, currentAt, self.auditDue) = (now, now, auditDue) }
     }
 
     private static let intervalMin: Duration = .seconds(1)
@@ -38,6 +42,7 @@ final class RecoveryPointTaker: CoreService {
     private var hasTopics: Bool?
     private var nextLook = Instant.origin
     private var stalled: String?
+    private var loss: String?
 
     init(_ context: CoreContext) {
         self.context = context
@@ -46,6 +51,8 @@ final class RecoveryPointTaker: CoreService {
     }
 
     private var interval: Duration { max(Self.intervalMin, context.node.configuration.limits.archive.delayMax) }
+
+    private var auditInterval: Duration { context.node.configuration.limits.archive.auditInterval }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { hasTopics = nil }
 
@@ -75,17 +82,24 @@ final class RecoveryPointTaker: CoreService {
             return (endDuty(failing: leader == nil || leader == context.nodeID ? 1 : 0), nil)
         }
         // The health verdict already says why a cluster does not own its archive.
-        guard case .owned = store.standing else {
+        guard case .owned(let epoch) = store.standing else {
             var progress = endDuty()
             if context.node.gateway.archive.obstacle == nil { progress.waiting = 1 } else { progress.failing = 1 }
             return (progress, now + Self.retryPause)
         }
-        let duty = duty ?? Duty(at: now)
+        let duty = duty ?? Duty(at: now, auditDue: now + auditInterval)
         self.duty = duty
-        if duty.attempt == nil, now >= duty.due || flush ?? 0 > duty.flushes.begun { begin(duty, store, flush: flush ?? 0, at: now) }
+        if duty.attempt == nil, let auditDue = duty.auditDue {
+            if now >= duty.due || flush ?? 0 > duty.flushes.begun {
+                begin(duty, store, flush: flush ?? 0, at: now)
+            } else if now >= auditDue, duty.published != nil {
+                audit(duty, ownerEpoch: epoch, store)
+            }
+        }
         let overdue = duty.currentAt + interval + Self.patience
         report(now < overdue ? nil : duty.failure ?? duty.attempt?.status)
-        let next = duty.attempt == nil ? duty.due : nil
+        let isIdle = duty.attempt == nil && duty.auditDue != nil
+        let next = isIdle ? Instant.earliest(duty.due, duty.published == nil ? nil : duty.auditDue) : nil
         let deadline = Instant.earliest(next, now < overdue ? overdue : nil)
         guard flush ?? 0 > duty.flushes.served else { return (ArchiveFlushes.Progress(), deadline) }
         let isFailing = duty.attempt?.isBlocked ?? false || duty.failures > 2
@@ -100,6 +114,7 @@ final class RecoveryPointTaker: CoreService {
             if let point {
                 (duty.published, duty.currentAt, duty.due) = (point, began, began + interval)
                 (duty.failure, duty.failures, duty.flushes.served) = (nil, 0, duty.flushes.begun)
+                report(loss: nil)
             } else {
                 context.environment.log(.debug, "no recovery point was taken: \(attempt.status)")
                 let pause = min(Self.retryPause * (1 << min(duty.failures, 8)), Self.retryPauseMax, interval)
@@ -111,9 +126,42 @@ final class RecoveryPointTaker: CoreService {
         attempt?.begin()
     }
 
+    /// Has the point written again unless the store has all its objects.
+    private func audit(_ duty: Duty, ownerEpoch: UInt32, _ store: OwnedArchive) {
+        let file = RecoveryPoint.file(ownerEpoch: ownerEpoch)
+        duty.auditDue = nil
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Result<RecordedFile.Found, any Error> in
+            Result { try file.read(in: store) }
+        } done: { [weak self, weak duty] (result: Result<RecordedFile.Found, any Error>) in
+            guard let self, let duty else { return }
+            let now = context.environment.clock.now
+            duty.auditDue = now + auditInterval
+            switch result {
+            case .success(.intact(_, let isWhole)):
+                if !isWhole { (duty.published, duty.due) = (nil, now) }
+            case .success:
+                (duty.published, duty.due) = (nil, now)
+                report(loss: file.loss(of: "the archive's recovery point"))
+            case .failure(let error):
+                context.environment.log(.warning, "cannot check that the archive has its recovery point: \(error)")
+                duty.auditDue = now + min(Self.retryPauseMax, auditInterval)
+            }
+            context.wake()
+        }
+    }
+
+    private func report(loss text: String?) {
+        guard text != loss else { return }
+        loss = text
+        if let text { context.environment.log(.error, text) }
+        let remedy = "the controller writes it again: run `martlet archive flush` to see why that fails, and find out what deleted it"
+        context.node.problems.set("lost recovery point", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
+    }
+
     private func endDuty(failing: Int = 0) -> ArchiveFlushes.Progress {
         duty = nil
         report(nil)
+        report(loss: nil)
         return ArchiveFlushes.Progress(failing: failing)
     }
 

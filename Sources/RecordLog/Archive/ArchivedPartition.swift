@@ -83,6 +83,12 @@ package struct ArchivedPartition: Sendable {
         gap = nil
     }
 
+    /// Whether any object has a transactional batch. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package func hasTransactions(in store: any ObjectStore) throws -> Bool {
+        try store.mapConcurrently(objects) { try ArchiveLabel.read(place.name(of: $0.name), in: store).hasTransactions }.contains(true)
+    }
+
     /// Where a restore to a recovery point ends the partition: at its first commit marker from the point's offset on. Blocks.
     /// - Returns: nil if there is none, so that all records stay.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.

@@ -10,6 +10,7 @@ package import NIOCore
 ///     topics: count 4, each name | id | ends: count 4, each 8
 ///     other topics: count 4, each id
 ///     offsets: count 4, each group | topic | count 4, each partition 4 | offset 8 | metadata
+///     group shards: count 4, each 8
 ///     CRC-32C of the preceding bytes 4
 ///
 /// Numbers are big-endian. A string is preceded by its length in 4 bytes.
@@ -50,28 +51,24 @@ package struct RecoveryPoint: Equatable, Sendable {
     /// The ids of the topics that existed, but did not upload their records. A topic in neither list was created later.
     package var otherTopics: [String] = []
     package var offsets: [GroupOffsets] = []
+    /// The shards of the group coordinator that the offsets came from. A reader finds their ``OffsetFileIndex`` without a listing.
+    package var groupShards: [UInt64] = []
 
     private static let magic: UInt32 = 0x4D52_5054
     private static let version: UInt16 = 1
 
-    package init() {}
+    package init(offsets: [GroupOffsets] = []) { self.offsets = offsets }
 
-    /// Each owner keeps its newest point in one object. An earlier owner's point serves the topics that are not restored yet.
-    package static func name(ownerEpoch: UInt32) -> String { "recovery/\(ManifestFile.digits(ownerEpoch))" }
+    /// Each owner keeps its newest point in one file. An earlier owner's point serves the topics that are not restored yet.
+    package static func file(ownerEpoch: UInt32) -> RecordedFile {
+        RecordedFile("recovery/\(ManifestFile.digits(ownerEpoch))", as: .recoveryPoint)
+    }
 
-    /// Reads the points of all owners, the newest first. Blocks.
+    /// Replaces the owner's point. The receipt's note is the cluster's id. Blocks.
+    /// - Parameter term: the controller's. The call fails if a later controller has published a point.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    package static func all(throughOwnerEpoch epoch: UInt32, in store: any ObjectStore) throws -> [RecoveryPoint] {
-        var points: [RecoveryPoint] = []
-        for name in stride(from: epoch, to: 0, by: -1).map(name(ownerEpoch:)) {
-            guard let content = try store.readIfPresent(name) else { continue }
-            do throws(ArchiveObjectError) {
-                points.append(try RecoveryPoint(decoding: content))
-            } catch {
-                throw ArchiveObjectError("\(name): \(error). Without that object, a restore keeps all records")
-            }
-        }
-        return points
+    package func publish(ownerEpoch: UInt32, term: UInt64, at now: WallTime, in store: any ObjectStore) throws {
+        try Self.file(ownerEpoch: ownerEpoch).replace(with: encoded, note: clusterID, rank: Int64(clamping: term), at: now, in: store)
     }
 
     // MARK: - Encoding
@@ -105,6 +102,7 @@ package struct RecoveryPoint: Equatable, Sendable {
                 write(offset.metadata)
             }
         }
+        write(groupShards) { writer.write($0) }
         let finished = writer
         return ByteBuffer(bytes: finished.finishedWithChecksum())
     }
@@ -117,10 +115,12 @@ package struct RecoveryPoint: Equatable, Sendable {
             throw ArchiveObjectError("the recovery point has format version \(version), which needs a newer version of Martlet")
         }
         guard let takenAt = reader.read(Int64.self), let clusterID = Self.text(&reader), let topics = Self.list(&reader, Self.topic),
-            let otherTopics = Self.list(&reader, Self.text), let offsets = Self.list(&reader, Self.groupOffsets), reader.left == 0
+            let otherTopics = Self.list(&reader, Self.text), let offsets = Self.list(&reader, Self.groupOffsets),
+            let groupShards = Self.list(&reader, { $0.read(UInt64.self) }), reader.left == 0
         else { throw ArchiveObjectError("the recovery point cannot be decoded") }
-        self.init()
-        (self.takenAt, self.clusterID, self.topics, self.otherTopics, self.offsets) = (takenAt, clusterID, topics, otherTopics, offsets)
+        self.init(offsets: offsets)
+        (self.takenAt, self.clusterID, self.topics) = (takenAt, clusterID, topics)
+        (self.otherTopics, self.groupShards) = (otherTopics, groupShards)
     }
 
     private static func text(_ reader: inout ByteReader) -> String? {

@@ -23,7 +23,7 @@ final class RestoreCheck {
     func observe(_ world: SimulatedWorld) {
         let wanted = world.transactional?.configs[TopicConfigs.remoteStorageEnable.name] == nil ? 2 : 12
         guard let archive = world.archive, !world.clients.isEmpty, disasters.count < wanted else { return }
-        let point = archive.objects[RecoveryPoint.name(ownerEpoch: 1)]
+        let point = archive.objects[ManifestCopies.names(of: RecoveryPoint.file(ownerEpoch: 1).name)[0]]
         let copy = SimulatedStore(queue: world.queue, random: SeededRandom(seed: world.seed), copying: archive)
         if point != latest.point, latest.point != nil, let before = latest.archive { disasters += [before, copy] }
         latest = (point, copy)

@@ -98,7 +98,7 @@ final class SimulatedStore: ObjectStore {
         guard !queue.isCalm else { return try act(bucket) }
         if queue.now < state.withLock({ $0.awayUntil }) { throw .unavailable("it is away") }
         let draw = state.withLock { Double.random(in: 0..<1, using: &$0.random) }
-        switch name.hasPrefix("manifest/") ? draw * Self.manifestReliability : draw {
+        switch name.hasPrefix("manifest/") || name.hasPrefix("recovery/") ? draw * Self.manifestReliability : draw {
         case ..<0.02:
             let now = queue.now
             state.withLock { state in

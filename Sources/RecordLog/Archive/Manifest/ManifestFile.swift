@@ -8,6 +8,8 @@ package struct ManifestFile: Equatable, Sendable {
     package enum Kind: UInt8, Sendable {
         case owner = 1
         case cluster, partition, page
+        case recoveryPoint = 8
+        case offsetFileIndex, handover, receipt
     }
 
     /// Orders the versions of one file. A higher rank wins, and then a higher sequence.
@@ -105,6 +107,9 @@ package struct ManifestCopies: Sendable {
 
     /// nil if no copy is intact.
     package var newest: ManifestFile? { copies.compactMap(\.file).max { $0.stamp < $1.stamp } }
+
+    /// Whether neither copy exists.
+    package var isAbsent: Bool { copies.allSatisfy { $0 == .missing } }
 
     /// Whether both copies are intact and equal.
     package var isWhole: Bool { copies[0].file != nil && copies[0] == copies[1] }

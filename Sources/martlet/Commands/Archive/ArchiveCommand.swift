@@ -62,7 +62,8 @@ struct ListArchive: AsyncParsableCommand {
         discussion: """
             The objects and records are those that the manifest names; `martlet archive verify` checks them. LEFT OVER counts unused \
             objects, for example of a leader that lost its leadership during an upload. The nodes delete them. A topic is "deleted" \
-            if only some of its objects are left. It is restored only if you name its id.
+            if only some of its objects are left. It is restored only if you name its id. Exits with status 1 if the prefix \
+            holds no archive.
 
             EXAMPLES
               martlet archive list --config /etc/martlet/martlet.yaml
@@ -85,7 +86,7 @@ struct ListArchive: AsyncParsableCommand {
 
     func run() async throws {
         try await place.withStore { store in
-            let inventory = try ArchiveInventory(reading: store)
+            let inventory = try ArchiveInventory.existing(in: store)
             let lines = try inventory.entries.filter(\.topic.isArchived).map { entry in
                 var line = Line(
                     topic: entry.topic.name, id: entry.topic.id, partitions: Int(entry.topic.partitions), state: entry.standing.rawValue)
@@ -109,9 +110,13 @@ struct ListArchive: AsyncParsableCommand {
                     })
             }
             // On standard error, so that scripts find only topics in the output.
-            if inventory.isEmpty { Console.note(ArchiveInventory.nothingFound(at: store.address)) }
             if let owner = inventory.owner { Console.note("owner: cluster \(owner.clusterID), epoch \(owner.epoch)") }
-            if let point = inventory.points.first { Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt))") }
+            let points = inventory.entries.filter { $0.standing == .current && $0.topic.isArchived }.map { inventory.point(for: $0.topic) }
+            if let loss = points.lazy.compactMap(\.loss).first {
+                Console.note(loss)
+            } else if let point = inventory.points.first {
+                Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt))")
+            }
         }
     }
 }
@@ -123,23 +128,12 @@ struct ArchiveProblem: Error, CustomStringConvertible {
 }
 
 extension ArchiveInventory {
-    static func nothingFound(at address: StoreAddress) -> String { "there is no archive at \(address): check the bucket and the prefix" }
-
     /// Reads an archive that must not be empty.
     static func existing(in store: S3Store) throws -> ArchiveInventory {
         let inventory = try ArchiveInventory(reading: store)
-        guard !inventory.isEmpty else { throw ArchiveProblem(nothingFound(at: store.address)) }
+        guard !inventory.isEmpty else { throw ArchiveProblem("there is no archive at \(store.address): check the bucket and the prefix") }
         return inventory
     }
-
-    /// Whether the owner has come as far as a recovery point, but only an earlier owner's cluster manifest is left. The topics that were
-    /// created since would count as deleted.
-    var hasOutdatedManifest: Bool {
-        guard let owner, let manifest else { return false }
-        return points.first?.clusterID == owner.clusterID && manifest.clusterID != owner.clusterID
-    }
-
-    static let outdatedManifest = "the owner's cluster manifest is lost, so its newer topics count as deleted: restore them by id"
 
     /// The topics with the given names or ids, each once; all if none is given.
     func select(_ names: [String], for target: String = "") throws -> [Entry] {

@@ -13,7 +13,7 @@ struct ArchiveStatus: AsyncParsableCommand {
         discussion: """
             This command queries the nodes, so it needs no credentials for the object store. WAITING is the data that would be lost \
             if all nodes lost their disks. Exits with status 1 if a node cannot archive, if objects are missing, or if the \
-            recovery point is overdue.
+            recovery point is overdue. A read-only topic is a rehearsal: it uploads nothing.
 
             EXAMPLES
               martlet archive status
@@ -28,27 +28,34 @@ struct ArchiveStatus: AsyncParsableCommand {
         var bytes: Int64
         var waitingBytes: Int64
         var trouble: String?
+        /// nil in place of false.
+        var readOnly: Bool?
     }
 
-    private static let problemKinds = [NodeProblem.Kind.archiveIncomplete, .archiveMisplaced, .archiveNotOwned, .recoveryPointStalled]
-        .map(\.rawValue)
+    /// The problems of the archive as a whole, with the state that each gives to the topics. The worst comes first.
+    private static let problemStates: [(kind: NodeProblem.Kind, state: String)] = [
+        (.archiveNotOwned, "not owned"), (.archiveMisplaced, "misplaced"), (.archiveIncomplete, "incomplete"),
+        (.recoveryPointStalled, "point overdue"),
+    ]
 
     /// Topics whose settings are read with one request.
     private static let topicsPerRequestMax = 1000
 
     /// The topics with tiered storage, among those whose settings this user may read. The nodes report a topic only some time after its
     /// partitions have leaders.
-    private static func enabledTopics(_ client: KafkaClient) async throws -> [String] {
-        let setting = TopicConfigs.remoteStorageEnable.name
+    private static func enabledTopics(_ client: KafkaClient) async throws -> [Line] {
+        let (setting, origin) = (TopicConfigs.remoteStorageEnable.name, TopicConfigs.archiveOrigin.name)
         let names = try await client.cluster(topics: nil).topics.map(\.name)
-        var enabled: [String] = []
+        var enabled: [Line] = []
         for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {
             var request = DescribeConfigsRequest()
             request.resources = names[first...].prefix(topicsPerRequestMax).map { name in
-                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting]) }
+                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting, origin]) }
             }
             for result in try await client.send(request, to: .any).results {
-                if result.configs.contains(where: { $0.name == setting && $0.value == "true" }) { enabled.append(result.resourceName) }
+                guard result.configs.contains(where: { $0.name == setting && $0.value == "true" }) else { continue }
+                let isReadOnly = result.configs.contains { $0.name == origin && ArchiveOrigin($0.value ?? "")?.isReadOnly == true }
+                enabled.append(Line(topic: result.resourceName, bytes: 0, waitingBytes: 0, readOnly: isReadOnly ? true : nil))
             }
         }
         return enabled
@@ -60,7 +67,7 @@ struct ArchiveStatus: AsyncParsableCommand {
         }
         // In steps: as one expression this takes the compiler half a minute.
         var topics: [String: Line] = [:]
-        for name in enabled { topics[name] = Line(topic: name, bytes: 0, waitingBytes: 0, trouble: nil) }
+        for line in enabled { topics[line.topic] = line }
         for part in accounts.flatMap(\.account.archives) {
             var line = topics[part.topic] ?? Line(topic: part.topic, bytes: 0, waitingBytes: 0, trouble: nil)
             line.bytes += part.bytes
@@ -70,20 +77,29 @@ struct ArchiveStatus: AsyncParsableCommand {
         }
         let lines = topics.values.sorted { $0.topic < $1.topic }
         var warnings = accounts.compactMap { NodeArchive($0.account)?.facts.warning(of: NodeID($0.node)) }
+        var kinds: Set<String> = []
+        let troubles = lines.compactMap(\.trouble)
         for (node, account) in accounts {
-            let texts = account.problems.filter { Self.problemKinds.contains($0.kind) }.map(\.text)
+            let problems = account.problems.filter { problem in Self.problemStates.contains { $0.kind.rawValue == problem.kind } }
+            // A problem that a topic's own trouble explains says nothing about the other topics.
+            for problem in problems where !troubles.contains(where: { problem.text.hasPrefix($0) }) { kinds.insert(problem.kind) }
+            let texts = problems.map(\.text)
             warnings += texts.filter { text in !warnings.contains { $0.contains(text) } }.map { "node \(node): \($0)" }
         }
+        let shared = Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state ?? (troubles.isEmpty && !warnings.isEmpty ? "failing" : nil)
+        func state(of line: Line) -> String { line.trouble != nil ? "failing" : line.readOnly == true ? "read-only" : shared ?? "healthy" }
         switch output {
         case .json: try Console.json(lines)
         case .table where lines.isEmpty:
             Console.line("no topic is archived: set remote.storage.enable=true on a topic to enable tiered storage")
+            for warning in warnings { Console.line(warning) }
         case .table:
             Console.table(
                 ["TOPIC", "ARCHIVED", "WAITING", "STATE"],
-                lines.map {
-                    [$0.topic, ByteSize.rounded($0.bytes), ByteSize.rounded($0.waitingBytes), $0.trouble == nil ? "healthy" : "failing"]
-                })
+                lines.map { [$0.topic, ByteSize.rounded($0.bytes), ByteSize.rounded($0.waitingBytes), state(of: $0)] })
+            if lines.contains(where: { $0.readOnly == true }) {
+                Console.line("read-only topics are rehearsals: they read the archive, and their new records are not archived")
+            }
             for warning in warnings { Console.line(warning) }
         }
         if !warnings.isEmpty { throw ExitCode(1) }

@@ -89,8 +89,13 @@ struct ClusterStateRestore {
 
     /// A user that exists keeps its credentials and gets no others, so that an old password does not become valid for it.
     private func restoreCredentials() async throws -> Int {
-        let known = Set(try await client.users().map(\.name))
-        let missing = manifest.credentials.filter { !known.contains($0.user) }
+        let known = Dictionary(try await client.users().map { user in (user.name, user.mechanisms.map { $0.0 }) }) { first, _ in first }
+        for item in manifest.credentials where known[item.user]?.contains(item.mechanism) == false {
+            Console.line(
+                "user \(item.user.plain()) exists, so it does not get its archived \(item.mechanism.name) credential: "
+                    + "set its password with `martlet users set` if it needs that mechanism")
+        }
+        let missing = manifest.credentials.filter { known[$0.user] == nil }
         for item in missing where !isDryRun {
             var upsertion = AlterUserScramCredentialsRequest.ScramCredentialUpsertion()
             (upsertion.name, upsertion.mechanism) = (item.user, Int8(item.mechanism.rawValue))

@@ -1,26 +1,21 @@
-import ClusterMetadata
 import ClusterTools
-import Environment
-import GroupCoordinator
 import KafkaClient
-import NIOCore
 import RecordLog
 
-/// Restores the groups' committed offsets: from the recovery point, or from the groups' files for a topic that is restored without one.
+/// Commits the groups' archived offsets for the restored topics.
 struct OffsetsRestore {
     let topics: [PlannedTopic]
+    let content: RestoreContent
     /// The offsets of the restored partitions.
     let extents: [TopicPartition: Range<Int64>]
     let client: KafkaClient
 
-    private typealias Offsets = [String: [TopicPartition: GroupOffset]]
-
     /// Leaves the offsets that the cluster already has.
     /// - Returns: what could not be restored, and why.
-    func run(from store: any ObjectStore, isDryRun: Bool) async throws -> [String] {
-        var (byGroup, failures) = try readFiles(in: store)
+    func run(isDryRun: Bool) async -> [String] {
+        var (byGroup, failures) = ([String: [TopicPartition: GroupOffset]](), [String]())
         for topic in topics {
-            for committed in topic.restore.offsets {
+            for committed in content.offsets(of: topic) {
                 for offset in committed.offsets {
                     byGroup[committed.group, default: [:]][TopicPartition(topic.name, offset.partition)] = GroupOffset(
                         offset: offset.offset, metadata: offset.metadata)
@@ -52,27 +47,5 @@ struct OffsetsRestore {
         guard !new.isEmpty else { return false }
         try await client.commitOffsets(new, of: group)
         return true
-    }
-
-    private func readFiles(in store: any ObjectStore) throws -> (Offsets, failures: [String]) {
-        // The files have a topic's name in its former cluster. They may be of a later topic with that name if this one was deleted.
-        let wanted = topics.filter { $0.restore.point == nil && $0.restore.entry.standing == .current }
-        let names = Dictionary(wanted.map { ($0.restore.entry.topic.name, $0.name) }) { first, _ in first }
-        guard !names.isEmpty else { return ([:], []) }
-        let files = try store.names(OffsetFile.prefix).filter(OffsetFile.isName)
-        var (byGroup, failures): (Offsets, [String]) = ([:], [])
-        for (file, content) in zip(files, try store.mapConcurrently(files) { try store.readIfPresent($0) }) {
-            guard let content else { continue }
-            do throws(OffsetLine.Malformed) {
-                for line in try OffsetLine.read(String(buffer: content)) {
-                    guard let group = line.group, let topic = names[line.topic] else { continue }
-                    byGroup[group, default: [:]][TopicPartition(topic, line.partition)] = GroupOffset(
-                        offset: line.offset, metadata: line.metadata ?? "")
-                }
-            } catch {
-                failures.append("\(file) is not a file of offsets: \(error)")
-            }
-        }
-        return (byGroup, failures)
     }
 }

@@ -41,6 +41,8 @@ struct RestoreArchive: AsyncParsableCommand {
     var skipGaps = false
     @Flag(help: "Go back to the recovery point even if that drops more than a day of a partition's archived records.")
     var allowOldPoint = false
+    @Flag(help: "Go on although a recovery point, offsets or a manifest are missing. Topics without a point keep every record.")
+    var allowIncomplete = false
 
     private static let droppedMillisecondsMax: Int64 = 86_400_000
 
@@ -66,13 +68,14 @@ struct RestoreArchive: AsyncParsableCommand {
     private func restore(from store: S3Store, to target: RestoreTarget) async throws -> [String] {
         var inventory = try ArchiveInventory.existing(in: store)
         try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
-        let (lacksManifest, hasOutdatedManifest) = (inventory.lacksManifest, inventory.hasOutdatedManifest)
         var plan = try await plan(inventory, store, target)
+        let takesOver = !readOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners && plan.contains(where: \.usesArchive)
+        var content = try content(of: plan, inventory, store, target, takesOver: takesOver)
         // The cluster rejects what it cannot create before the archive changes hands.
         try await create(plan, in: target, validateOnly: true)
         if readOnly {
             Console.line("read-only: the archive keeps its owner, and the restored topics never change it")
-        } else if inventory.owner?.clusterID != target.clusterID, target.knowsOwners, plan.contains(where: \.usesArchive) {
+        } else if takesOver {
             let ids = Set(target.topics.values)
             let hadTopics = inventory.entries.contains { $0.topic.isArchived && ids.contains($0.topic.id) }
             if let owner = inventory.owner, hadTopics || plan.contains(where: { $0.usesArchive && $0.state == .present }) {
@@ -83,19 +86,22 @@ struct RestoreArchive: AsyncParsableCommand {
             let former = inventory.owner.map { " from cluster \($0.clusterID), which can then no longer write to it" } ?? ""
             Console.line("cluster \(target.clusterID) \(dryRun ? "would take" : "takes") over the archive\(former)")
             if !dryRun {
+                try content.handover.write(for: target.clusterID, at: MachineClock().wallTime, in: store)
                 var random = SystemRandomNumberGenerator()
                 try inventory.transferOwnership(
                     to: target.clusterID, newArchiveID: "\(KafkaUUID.random(using: &random))", at: MachineClock().wallTime, in: store)
                 inventory = try ArchiveInventory(reading: store)
                 plan = try await self.plan(inventory, store, target)
+                content = try self.content(of: plan, inventory, store, target, takesOver: false)
             }
         }
+        for loss in content.losses { Console.line("--allow-incomplete: \(loss)") }
         RestoreReport(plan: plan, inventory: inventory, isLatest: latest).show(restoresAll: topics.isEmpty)
 
         var failures: [String] = []
         // Settings and ACLs come first, so that they apply to the topics from their first moment.
-        let isRehearsalInOwner = readOnly && inventory.owner?.clusterID == target.clusterID
-        if topics.isEmpty, !isRehearsalInOwner, let manifest = try inventory.manifest(before: target.clusterID, in: store) {
+        for (number, manifest) in content.manifests.enumerated() {
+            if number > 0 { Console.line("from the earlier owner \(manifest.clusterID), whose successor did not restore them:") }
             let own = Set(target.topics.keys).subtracting(plan.filter { $0.state != .conflict && !$0.isCopy }.map(\.name))
             failures += await ClusterStateRestore(manifest: manifest, client: target.client, isDryRun: dryRun).run(
                 hasOwnTopics: !own.isEmpty)
@@ -103,8 +109,6 @@ struct RestoreArchive: AsyncParsableCommand {
                 return failures + ["no topic was restored, because its ACLs would be missing: name the topics to restore them anyway"]
             }
         }
-        if lacksManifest { failures.append("the cluster's manifest is lost, so only the topics that the store lists were found") }
-        if hasOutdatedManifest, topics.isEmpty { failures.append(ArchiveInventory.outdatedManifest) }
         try await create(plan, in: target, validateOnly: dryRun, explains: true)
         var readable: [PlannedTopic] = []
         var extents: [TopicPartition: Range<Int64>] = [:]
@@ -115,12 +119,6 @@ struct RestoreArchive: AsyncParsableCommand {
                 if !dryRun, topic.usesArchive { extents.merge(try await target.awaitRecords(of: topic)) { $1 } }
                 Console.line("\(progress) \(topic.outcome(isDryRun: dryRun))")
                 readable.append(topic)
-                if topic.state == .new, !topic.restore.entry.isUndescribed, topic.restore.point == nil,
-                    let lost = topic.restore.parts.first(where: { !$0.history.hasManifest && $0.history.objects.isEmpty })
-                {
-                    failures.append(
-                        "\(topic.name.plain()): the archive has nothing of partition \(lost.history.place.partition), so it is empty")
-                }
             } catch {
                 Console.line("\(progress) not restored")
                 failures.append("\(topic.name.plain()): \(error)")
@@ -128,25 +126,51 @@ struct RestoreArchive: AsyncParsableCommand {
         }
         // A topic's own cluster has its offsets, and a copy there needs none.
         let wanted = readable.filter { $0.usesArchive && !$0.isCopy }
-        failures += try await OffsetsRestore(topics: wanted, extents: extents, client: target.client).run(from: store, isDryRun: dryRun)
+        failures += await OffsetsRestore(topics: wanted, content: content, extents: extents, client: target.client).run(isDryRun: dryRun)
         guard !dryRun, !readOnly, failures.isEmpty, target.knowsOwners, !wanted.isEmpty else { return failures }
         // The cluster's first recovery point may have been taken before the offsets were there.
         do {
             _ = try await FlushArchive.flush(target.client, within: .seconds(60))
         } catch {
-            failures.append("the topics can be used, but the cluster cannot write to the archive yet: \(error)")
+            return ["the topics can be used, but the cluster cannot write to the archive yet: \(error)"]
         }
-        return failures
+        // A lost handover stays lost for the topics that this run has left out.
+        guard var handover = inventory.handover, handover.loss == nil || topics.isEmpty else { return [] }
+        for topic in wanted { handover.topics[topic.restore.entry.topic.id] = nil }
+        if topics.isEmpty { handover.manifestEpochs = [] }
+        if handover != inventory.handover || handover.loss != nil {
+            try handover.write(for: target.clusterID, at: MachineClock().wallTime, in: store)
+        }
+        return []
+    }
+
+    private func options(for target: RestoreTarget) -> TopicRestore.Options {
+        var options = TopicRestore.Options(target: target.clusterID)
+        (options.isLatest, options.isReadOnly, options.skipsGaps) = (latest, readOnly, skipGaps)
+        options.passesEnds = target.takesOriginOptions
+        return options
+    }
+
+    private func content(
+        of plan: [PlannedTopic], _ inventory: ArchiveInventory, _ store: S3Store, _ target: RestoreTarget, takesOver: Bool
+    ) throws -> RestoreContent {
+        let content = try RestoreContent(
+            plan, of: inventory, options(for: target), restoresAll: topics.isEmpty, takesOver: takesOver, in: store)
+        guard allowIncomplete || content.losses.isEmpty else {
+            for loss in content.losses { Console.line(loss) }
+            throw ArchiveProblem(
+                "no topic was restored: put the missing objects back, run `martlet archive flush` if the owner is still running, "
+                    + "or use --allow-incomplete. Groups may then get older offsets or none, and a topic without a recovery point "
+                    + "keeps every record, so that transactions may be incomplete")
+        }
+        return content
     }
 
     private func plan(_ inventory: ArchiveInventory, _ store: S3Store, _ target: RestoreTarget) async throws -> [PlannedTopic] {
         let entries = try inventory.select(topics, for: target.clusterID)
         if entries.isEmpty { throw ArchiveProblem("the archive at \(store.address) has no topics") }
-        var options = TopicRestore.Options(target: target.clusterID)
-        (options.isLatest, options.isReadOnly, options.skipsGaps) = (latest, readOnly, skipGaps)
-        options.passesEnds = target.takesOriginOptions
         var plan: [PlannedTopic] = []
-        for restore in try TopicRestore.plan(entries, of: inventory, options, in: store) {
+        for restore in try TopicRestore.plan(entries, of: inventory, options(for: target), in: store) {
             let (source, name) = (restore.entry.topic, newName ?? restore.entry.topic.name)
             plan.append(
                 PlannedTopic(
@@ -160,7 +184,7 @@ struct RestoreArchive: AsyncParsableCommand {
                 "no topic was restored: put the missing objects back, or use --skip-gaps to keep only a partition's last run of "
                     + "existing objects. If the last objects are missing, new records then reuse their offsets")
         }
-        // The old cluster could take no point for long, or its point is lost and an earlier owner's is left.
+        // The old cluster could take no point for long.
         for topic in plan where topic.state == .new && !allowOldPoint && !readOnly {
             for part in topic.restore.parts {
                 guard let cut = part.cut, part.history.millisecondsAfter(cut) > Self.droppedMillisecondsMax else { continue }
@@ -226,16 +250,5 @@ struct PlannedTopic {
                 + "Check them, and change this with `martlet topics alter`"
             : "it had that in the old cluster, and this cluster's default differs"
         return "\(name.plain()) gets \(settings): \(reason)"
-    }
-}
-
-extension ArchiveInventory {
-    /// The newest manifest of a cluster other than the given one.
-    fileprivate func manifest(before cluster: String, in store: S3Store) throws -> ClusterManifest? {
-        var found = manifest
-        while let own = found, own.clusterID == cluster {
-            found = own.ownerEpoch > 0 ? try ClusterManifest.read(ownerEpoch: own.ownerEpoch - 1, in: store) : nil
-        }
-        return found?.clusterID.isEmpty == false ? found : nil
     }
 }

@@ -40,6 +40,12 @@ struct RestoreReport {
                     "\(name): offsets \(cut) to \(part.history.endOffset - 1) are dropped, "
                         + "from the first transaction that committed after the recovery point")
             }
+            let listed = topic.restore.entry.listed[part.history.place.partition] ?? []
+            if part.cut == nil, part.missing.isEmpty, let end = listed.map(\.endOffset).max(), end > part.history.endOffset {
+                Console.line(
+                    "\(name): offsets \(part.history.endOffset) to \(end - 1) are dropped, "
+                        + "because their upload had not been recorded in the manifest")
+            }
             if !part.history.hasManifest, !topic.restore.entry.isUndescribed {
                 Console.line("\(name) has no manifest, so it gets the \(part.history.objects.count) objects that the store lists")
             }

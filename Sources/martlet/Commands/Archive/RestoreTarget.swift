@@ -108,7 +108,8 @@ struct RestoreTarget {
     func awaitRecords(of topic: PlannedTopic) async throws -> [TopicPartition: Range<Int64>] {
         let partitions = try await client.waitForTopic(topic.name).partitions.map { TopicPartition(topic.name, $0.index) }
         let extents = try await awaitExtents(of: partitions, topic.name)
-        for part in topic.restore.parts where topic.state == .new {
+        // Without the ends in `archive.origin`, an earlier run may have left a partition empty.
+        for part in topic.restore.parts where topic.state == .new || !takesOriginOptions {
             let partition = TopicPartition(topic.name, part.history.place.partition)
             // Compaction may have removed the offsets right before a cut.
             let needed =

@@ -11,8 +11,9 @@ struct VerifyArchive: AsyncParsableCommand {
         commandName: "verify",
         abstract: "Read every object that the archive's manifest names, and verify the checksum of every record batch.",
         discussion: """
-            Exits with status 1 if an object is missing or damaged. An archive of Martlet 0.2.0 has no manifest, so the command \
-            cannot tell whether the first or the last objects of a partition are missing.
+            Exits with status 1 if an object with records, a manifest, a recovery point or an offset file is missing or damaged. \
+            An archive of Martlet 0.2.0 has no manifest, so the command cannot tell whether offset files, or the first or the \
+            last objects of a partition, are missing.
 
             EXAMPLES
               martlet archive verify
@@ -36,18 +37,16 @@ struct VerifyArchive: AsyncParsableCommand {
             let inventory = try ArchiveInventory.existing(in: store)
             if inventory.manifest == nil { Console.line("the archive has no manifest, so only the objects that the store lists are read") }
             let entries = topics.isEmpty ? inventory.entries.filter { $0.standing == .current } : try inventory.select(topics)
-            if inventory.manifest != nil, inventory.points.isEmpty { Console.line("the archive has no recovery point") }
-            var problems = inventory.lacksManifest ? 1 : 0
-            if inventory.hasOutdatedManifest {
-                Console.line(ArchiveInventory.outdatedManifest)
-                problems += 1
-            }
+            let losses = try Self.lossesBesidesRecords(of: entries.filter(\.topic.isArchived), inventory, store)
+            for loss in losses { Console.line(loss) }
+            if losses.isEmpty, inventory.manifest != nil, inventory.points.isEmpty { Console.line("the archive has no recovery point yet") }
+            var problems = losses.count
             for entry in entries {
                 guard entry.topic.isArchived else {
                     if !topics.isEmpty { throw ArchiveProblem("\(entry.topic.name) does not use tiered storage") }
                     continue
                 }
-                let (epoch, ends) = (inventory.owner?.epoch ?? 0, inventory.point(for: entry.topic)?.topic.ends ?? [])
+                let (epoch, ends) = (inventory.owner?.epoch ?? 0, inventory.point(for: entry.topic).ends ?? [])
                 var bytes: Int64 = 0
                 for history in try entry.histories(ownerEpoch: epoch, in: store) {
                     let index = Int(history.place.partition)
@@ -60,6 +59,18 @@ struct VerifyArchive: AsyncParsableCommand {
             }
             if problems > 0 { throw ArchiveProblem("objects are damaged or missing") }
         }
+    }
+
+    private static func lossesBesidesRecords(
+        of entries: [ArchiveInventory.Entry], _ inventory: ArchiveInventory, _ store: S3Store
+    ) throws -> [String] {
+        let archived = try ArchivedOffsets(inventory, readsFiles: !entries.isEmpty, in: store)
+        var losses = [inventory.manifestLoss, inventory.handover?.loss].compactMap { $0 }
+        losses += try inventory.waitingManifests(for: "", in: store).losses
+        losses += entries.compactMap { inventory.point(for: $0.topic).loss }
+        losses += entries.flatMap { archived.offsets(of: $0).losses }
+        var seen: Set<String> = []
+        return losses.filter { seen.insert($0).inserted }
     }
 
     /// - Returns: the problems.

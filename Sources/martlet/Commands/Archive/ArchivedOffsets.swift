@@ -1,0 +1,92 @@
+import ClusterMetadata
+import ClusterTools
+import Environment
+import GroupCoordinator
+import NIOCore
+import RecordLog
+
+/// The groups' offsets in an archive: in its recovery points, in its handover, and in the groups' files.
+struct ArchivedOffsets {
+    private struct File {
+        /// Whether the present owner's index names it. Otherwise an earlier cluster may have left it.
+        var isIndexed: Bool
+        var offsets: RecoveryPoint.GroupOffsets
+    }
+
+    private let inventory: ArchiveInventory
+    /// By the topic's name in the cluster that wrote the file.
+    private var files: [String: [File]] = [:]
+    /// What is wrong with the files that the owner's index names, and with the others.
+    private var (indexedLosses, otherLosses) = ([String](), [String]())
+
+    /// Losses that are named. The others are only counted.
+    private static let lossesMax = 20
+
+    /// Blocks.
+    /// - Parameter readsFiles: false if only ``Handover/TopicOffsets/atPoint`` is needed.
+    init(_ inventory: ArchiveInventory, readsFiles: Bool, in store: any ObjectStore) throws {
+        self.inventory = inventory
+        guard readsFiles else { return }
+        let (indexed, lostIndexes) = try Self.readIndexes(of: inventory, in: store)
+        let names = indexed.union(try store.names(OffsetFile.prefix).filter(OffsetFile.isName)).sorted()
+        var missing: Set<String> = []
+        for (name, content) in zip(names, try store.mapConcurrently(names) { try store.readIfPresent($0) }) {
+            if let content {
+                add(String(buffer: content), of: name, isIndexed: indexed.contains(name) || !lostIndexes.isEmpty)
+            } else if indexed.contains(name) {
+                missing.insert(name)
+            }
+        }
+        // A running owner may have deleted a group since its index was read.
+        if !missing.isEmpty { missing.formIntersection(try Self.readIndexes(of: inventory, in: store).names) }
+        indexedLosses += lostIndexes + missing.sorted().map { "the offset file \($0.plain()) is missing" }
+    }
+
+    private static func readIndexes(of inventory: ArchiveInventory, in store: any ObjectStore) throws -> (names: Set<String>, losses: [String])
+    {
+        guard let owner = inventory.owner else { return ([], []) }
+        // Some stores leave objects out of their listing.
+        let known = inventory.points.first { $0.clusterID == owner.clusterID }?.groupShards ?? []
+        let shards = Set(try OffsetFileIndex.listedShards(ownerEpoch: owner.epoch, in: store)).union(known)
+        let indexes = shards.sorted().map { OffsetFileIndex(shard: $0, ownerEpoch: owner.epoch) }
+        let found: [Set<String>?] = try store.mapConcurrently(indexes) { try $0.names(in: store) }
+        return (Set(found.flatMap { $0 ?? [] }), zip(indexes, found).filter { $0.1 == nil }.map(\.0.loss))
+    }
+
+    private mutating func add(_ text: String, of name: String, isIndexed: Bool) {
+        do throws(OffsetLine.Malformed) {
+            let lines = try OffsetLine.read(text)
+            guard let group = lines.first?.group else { throw OffsetLine.Malformed("it names no group") }
+            for (topic, lines) in Dictionary(grouping: lines, by: \.topic) {
+                let offsets = lines.map { RecoveryPoint.Offset(partition: $0.partition, offset: $0.offset, metadata: $0.metadata ?? "") }
+                files[topic, default: []].append(File(isIndexed: isIndexed, offsets: .init(group: group, topic: topic, offsets: offsets)))
+            }
+        } catch {
+            let loss = "\(name) is not a file of offsets: \(error)"
+            if isIndexed { indexedLosses.append(loss) } else { otherLosses.append(loss) }
+        }
+    }
+
+    /// - Parameter excluded: a cluster whose recovery points do not count.
+    func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
+        let (topic, handover) = (entry.topic, inventory.handover)
+        let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.owner?.clusterID)
+        var found = saved ?? Handover.TopicOffsets()
+        if case .found(let point, _, let offsets) = inventory.point(for: topic, excluding: excluded) {
+            found.atPoint += offsets
+            // A new group may be in the point before it has a file.
+            if saved == nil || point.clusterID == inventory.owner?.clusterID { found.newest += offsets }
+        }
+        if let loss = handover?.loss, !isOwners || topic.isRestored { found.losses.append(loss) }
+        // The files have a topic's name, which a later topic may have taken if this one was deleted.
+        guard entry.standing == .current, isOwners || saved == nil else { return found }
+        // After a restore, the files that the owner has not written belong to the earlier cluster's topics.
+        let usesAll = !isOwners || handover == nil
+        found.newest += (files[topic.name] ?? []).filter { usesAll || $0.isIndexed }.map(\.offsets)
+        let others = usesAll ? otherLosses : []
+        found.losses += (indexedLosses.prefix(Self.lossesMax) + others.prefix(Self.lossesMax)).prefix(Self.lossesMax)
+        let more = indexedLosses.count + others.count - Self.lossesMax
+        if more > 0 { found.losses.append("\(more) more offset files are missing or damaged") }
+        return found
+    }
+}
