@@ -148,7 +148,8 @@ package final class S3Store: ObjectStore {
             guard !response.isFromStore else { return response }
             // Any web server can respond with status 200, and its text must not count as a damaged object.
             let end = try getOnce(name, range: "-\(Self.comparedBytes)")
-            guard end.status == 206, end.content.readableBytesView.elementsEqual(response.content.readableBytesView.suffix(Self.comparedBytes))
+            guard end.status == 206,
+                end.content.readableBytesView.elementsEqual(response.content.readableBytesView.suffix(Self.comparedBytes))
             else {
                 throw ObjectStoreError.unavailable(
                     "status \(response.status) without the object \(name): the endpoint is not an S3 API, or a proxy responds in its place")

@@ -212,7 +212,8 @@ def test_a_wrong_prefix_fails_before_anything_changes(lost: Node, new_node: NewN
     lost.kill()
     node, before = archiving_node(new_node, store.endpoint, {**CONFIG, "archive": "s3://records/typo"}), objects(store.endpoint)
     assert "there is no archive at" in restore(node, status=1)
-    assert "there is no archive at" in inspect(node, "verify", status=1)
+    for command in ("list", "verify"):
+        assert "there is no archive at" in inspect(node, command, status=1)
     assert "uses the archive s3://records/typo" in restore(node, "--archive", CONFIG["archive"], status=1)
     assert "t" not in Confluent(node.address).topics() and objects(store.endpoint) == before
 
@@ -254,7 +255,8 @@ def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store
     assert "3 records restored" in restore(node, "--read-only")
     write(node, "t", [b"rehearsed"])
     assert values(node, "t") == [b"a", b"b", b"c", b"rehearsed"] and committed(node, "readers", "t") == 1
-    node.martlet("archive", "status")
+    said = node.martlet("archive", "status")
+    assert "read-only" in said and "healthy" not in said, said
     Confluent(node.address).delete_topic("t")
     assert node.stop() == 0
     # The owner itself can restore a copy too.
@@ -326,8 +328,11 @@ def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: Ne
     for topic in ("ledger", "later"):
         until(lambda: "created" in old.martlet("topics", "create", topic, "--config", "remote.storage.enable=true", status=None), "no tiered storage")
         write(old, topic, [b"a", b"b"], timestamp=int(time.time() - 300 * 86400) * 1000)
-    commit(old, "readers", "ledger", 1)
-    until(lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2 and bool(objects(real_store.endpoint, "groups/")), "not archived")
+    for topic in ("ledger", "later"):
+        commit(old, "readers", topic, 1)
+    until(lambda: "later" in (s3.read_object(real_store.endpoint, "records", "test/groups/readers.json") or ""), "no offsets are archived")
+    until(lambda: bool(objects(real_store.endpoint, "topics/")), "no records are archived")
+    until(lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2, "not all is archived")
     old.kill()
 
     node = archiving_node(new_node, real_store.endpoint, CONFIG)
@@ -337,4 +342,4 @@ def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: Ne
     # The archive has a manifest now, which still names the other topic.
     assert "no manifest" not in inspect(node, "verify")
     assert "later: 2 records restored" in restore(node)
-    assert values(node, "later") == [b"a", b"b"]
+    assert values(node, "later") == [b"a", b"b"] and committed(node, "readers", "later") == 1

@@ -51,6 +51,11 @@ struct CommandTests {
         #expect(StartPoint(argument: "1970-01-01T00:00:01Z") == .timestamp(1000))
         #expect(StartPoint(argument: "1970-01-01T01:00:01.500+01:00") == .timestamp(1500))
         for wrong in ["-1", "soon", "", "2026-13-40T00:00:00Z"] { #expect(StartPoint(argument: wrong) == nil) }
+        for day in ["2026-02-31", "2026-02-29", "2100-02-29", "2026-04-31", "2026-01-00"] {
+            #expect(StartPoint(argument: "\(day)T00:00:00Z") == nil)
+        }
+        for time in ["24:00:00", "10:60:00", "10:00:61"] { #expect(StartPoint(argument: "2026-01-01T\(time)Z") == nil) }
+        #expect(StartPoint(argument: "2000-02-29T23:59:59Z") == .timestamp(951_868_799_000))
     }
 
     @Test func aSettingIsSplitAtItsFirstEqualsSign() {

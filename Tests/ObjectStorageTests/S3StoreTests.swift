@@ -68,11 +68,29 @@ struct S3StoreTests {
         }
     }
 
+    /// A consumer would get a fatal error for a damaged object, but retries if the store is unavailable.
+    @Test(arguments: [StoreResponse(200), StoreResponse(200, "OK"), StoreResponse(200, #"{"status":"up"}"#, ["ETag": "W/\"1\""])])
+    func anotherServersResponseIsNotTakenForAnObject(response: StoreResponse) throws {
+        let store = try ScriptedStore { _, _ in response }.open()
+        let reads: [() throws -> ByteBuffer] = [
+            { try store.read("a") }, { try store.read("a", range: 1..<2) }, { try store.readEnd("a", bytes: 1) },
+        ]
+        let cause = "status 200 without the object a: the endpoint is not an S3 API, or a proxy responds in its place"
+        for read in reads { #expect(throws: ObjectStoreError.unavailable(cause)) { try read() } }
+    }
+
+    @Test func anObjectWithoutAnETagIsComparedWithItsEnd() throws {
+        let script = ScriptedStore { request, number in
+            StoreResponse(request.headers.contains(name: "range") ? 206 : 200, number == 0 ? "OK" : "abc")
+        }
+        #expect(try script.open().read("a") == abc && script.requests.count == 4)
+    }
+
     @Test func aRangeIsReturnedWhateverItHoldsAndEvenIfTheStoreIgnoresIt() throws {
         #expect(String(buffer: try ScriptedStore { _, _ in StoreResponse(206, "<html>") }.open().read("a", range: 3..<9)) == "<html>")
         let shifted = try ScriptedStore { _, _ in StoreResponse(206, "ab", ["Content-Range": "bytes 0-1/6"]) }.open()
         #expect(throws: ObjectStoreError.self) { try shifted.read("a", range: 2..<4) }
-        let whole = try ScriptedStore { _, _ in StoreResponse(200, "abcdef") }.open()
+        let whole = try ScriptedStore { _, _ in StoreResponse(200, "abcdef", Self.stored.headers) }.open()
         #expect(try String(buffer: whole.read("a", range: 2..<4)) == "cd" && String(buffer: whole.readEnd("a", bytes: 2)) == "ef")
         #expect(try ScriptedStore { _, _ in StoreResponse(416) }.open().read("a", range: 9..<10).readableBytes == 0)
     }
@@ -81,7 +99,7 @@ struct S3StoreTests {
         let script = ScriptedStore { request, number throws(ObjectStoreError) in
             if number % 3 == 0 { return StoreResponse(503, code: "SlowDown") }
             if number % 3 == 1 { throw .unavailable("connection reset") }
-            return request.method == .PUT ? Self.stored : request.method == .DELETE ? StoreResponse(204) : Self.listing(["p/a"])
+            return request.method == .DELETE ? StoreResponse(204) : request.url.contains("?") ? Self.listing(["p/a"]) : Self.stored
         }
         let store = try script.open()
         try store.create("a", abc)

@@ -176,6 +176,7 @@ import Testing
         (point.takenAt, point.clusterID, point.otherTopics) = (1234, "cluster", ["other"])
         point.topics = [RecoveryPoint.Topic(name: "orders", id: place.topicID, ends: [0, 7])]
         point.offsets = [.init(group: "grüße", topic: "orders", offsets: [.init(partition: 1, offset: 5, metadata: "m")])]
+        point.groupShards = [3]
         #expect(try RecoveryPoint(decoding: point.encoded) == point)
         let body = Array(point.encoded.readableBytesView.dropLast(4))
         var (random, rejected) = (SeededRandom(seed: 1), 0)

@@ -151,7 +151,8 @@ package struct ArchiveInventory: Sendable {
 
     /// Set if the cluster manifest of an owner that has come as far as a recovery point is lost.
     package var manifestLoss: String? {
-        guard let newest = published.first, manifest == nil || manifest?.clusterID != newest.clusterID && newest.clusterID == owner?.clusterID
+        guard let newest = published.first,
+            manifest == nil || manifest?.clusterID != newest.clusterID && newest.clusterID == owner?.clusterID
         else { return nil }
         let result =
             manifest == nil
@@ -168,7 +169,8 @@ package struct ArchiveInventory: Sendable {
 
     /// Reads the manifests of ``waitingManifestEpochs(for:)``. Blocks.
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
-    package func waitingManifests(for target: String, in store: any ObjectStore) throws -> (manifests: [ClusterManifest], losses: [String]) {
+    package func waitingManifests(for target: String, in store: any ObjectStore) throws -> (manifests: [ClusterManifest], losses: [String])
+    {
         var (manifests, losses) = ([ClusterManifest](), [String]())
         for epoch in waitingManifestEpochs(for: target) {
             let name = ClusterManifest.name(ownerEpoch: epoch)

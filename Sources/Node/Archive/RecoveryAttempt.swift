@@ -152,7 +152,8 @@ final class RecoveryAttempt {
 
     private func publish() {
         status = "the object store does not respond"
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store, point, term = controller.term] environment -> String? in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) {
+            [store, point, term = controller.term] environment -> String? in
             do {
                 try point.publish(ownerEpoch: try store.confirm(), term: term, at: environment.clock.wallTime, in: store)
                 return nil

@@ -2,6 +2,7 @@
 
 import hashlib
 import http.server
+import re
 import threading
 from collections import deque
 from collections.abc import Callable
@@ -48,6 +49,10 @@ class FaultyStore:
         """What the next requests for objects with records meet, by method."""
         self.refusal: str | None = None
         """One of ERRORS, for all requests."""
+        self.is_read_only = False
+        """If set, writes get AccessDenied, unless they come from Amazon's library."""
+        self.unlisted: str | None = None
+        """Listings leave out the names with this text."""
         self.conditions = "known"
         """If-None-Match is "known", "ignored" or "refused"."""
         self.key: str | None = None
@@ -84,7 +89,12 @@ class FaultyStore:
             fault = planned.popleft() if planned and "?" not in request.path and request.path.endswith(".log") else self.refusal
             if self.key and f"Credential={self.key}/" not in request.headers["Authorization"]:
                 fault = "ExpiredToken"
+            if self.is_read_only and request.command != "GET" and "Boto" not in request.headers.get("User-Agent", ""):
+                fault = "AccessDenied"
             status, content = self._answer(request, sent, fault)
+        if self.unlisted and "list-type" in request.path:
+            hidden = self.unlisted.encode()
+            content = re.sub(rb"<Contents>.*?</Contents>", lambda entry: b"" if hidden in entry[0].replace(b"%2F", b"/") else entry[0], content, flags=re.DOTALL)
         request.close_connection = fault in ("hangs up", "loses its answer", "breaks off")
         if fault in ("hangs up", "loses its answer"):
             return
@@ -92,8 +102,8 @@ class FaultyStore:
             content = content[:70] + bytes([content[70] ^ 1]) + content[71:]
         request.send_response(status)
         request.send_header("Content-Length", str(len(content)))
-        if request.command == "PUT" and status == 200:
-            request.send_header("ETag", f'"{hashlib.md5(sent).hexdigest()}"')
+        if status == 200:
+            request.send_header("ETag", f'"{hashlib.md5(sent if request.command == "PUT" else content).hexdigest()}"')
         request.end_headers()
         request.wfile.write(content[: len(content) // 2] if fault == "breaks off" else content)
 

@@ -30,7 +30,8 @@ package struct OffsetFileIndex: Sendable {
     ///   - listed: the store's listing of offset files, in order to check that the files exist; nil skips the check.
     /// - Returns: those of `written` that do not exist.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    package func add(_ written: Set<String>, checking listed: Set<String>?, at now: WallTime, in store: any ObjectStore) throws -> [String] {
+    package func add(_ written: Set<String>, checking listed: Set<String>?, at now: WallTime, in store: any ObjectStore) throws -> [String]
+    {
         let found = try file.read(in: store)
         let stored = Self.names(found)
         var names = written.union(stored ?? [])

@@ -86,7 +86,9 @@ struct ArchiveStatus: AsyncParsableCommand {
             let texts = problems.map(\.text)
             warnings += texts.filter { text in !warnings.contains { $0.contains(text) } }.map { "node \(node): \($0)" }
         }
-        let shared = Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state ?? (troubles.isEmpty && !warnings.isEmpty ? "failing" : nil)
+        let shared =
+            Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state
+            ?? (troubles.isEmpty && !warnings.isEmpty ? "failing" : nil)
         func state(of line: Line) -> String { line.trouble != nil ? "failing" : line.readOnly == true ? "read-only" : shared ?? "healthy" }
         switch output {
         case .json: try Console.json(lines)

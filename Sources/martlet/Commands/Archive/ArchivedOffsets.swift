@@ -42,8 +42,9 @@ struct ArchivedOffsets {
         indexedLosses += lostIndexes + missing.sorted().map { "the offset file \($0.plain()) is missing" }
     }
 
-    private static func readIndexes(of inventory: ArchiveInventory, in store: any ObjectStore) throws -> (names: Set<String>, losses: [String])
-    {
+    private static func readIndexes(of inventory: ArchiveInventory, in store: any ObjectStore) throws -> (
+        names: Set<String>, losses: [String]
+    ) {
         guard let owner = inventory.owner else { return ([], []) }
         // Some stores leave objects out of their listing.
         let known = inventory.points.first { $0.clusterID == owner.clusterID }?.groupShards ?? []

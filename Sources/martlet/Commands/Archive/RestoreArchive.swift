@@ -69,7 +69,8 @@ struct RestoreArchive: AsyncParsableCommand {
         var inventory = try ArchiveInventory.existing(in: store)
         try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
         var plan = try await plan(inventory, store, target)
-        let takesOver = !readOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners && plan.contains(where: \.usesArchive)
+        let takesOver =
+            !readOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners && plan.contains(where: \.usesArchive)
         var content = try content(of: plan, inventory, store, target, takesOver: takesOver)
         // The cluster rejects what it cannot create before the archive changes hands.
         try await create(plan, in: target, validateOnly: true)
