@@ -86,9 +86,8 @@ struct ArchiveStatus: AsyncParsableCommand {
             let texts = problems.map(\.text)
             warnings += texts.filter { text in !warnings.contains { $0.contains(text) } }.map { "node \(node): \($0)" }
         }
-        let shared =
-            Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state
-            ?? (troubles.isEmpty && !warnings.isEmpty ? "failing" : nil)
+        var shared: String? = Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state
+        if shared == nil, troubles.isEmpty, !warnings.isEmpty { shared = "failing" }
         func state(of line: Line) -> String { line.trouble != nil ? "failing" : line.readOnly == true ? "read-only" : shared ?? "healthy" }
         switch output {
         case .json: try Console.json(lines)

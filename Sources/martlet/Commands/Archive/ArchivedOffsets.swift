@@ -17,7 +17,8 @@ struct ArchivedOffsets {
     /// By the topic's name in the cluster that wrote the file.
     private var files: [String: [File]] = [:]
     /// What is wrong with the files that the owner's index names, and with the others.
-    private var (indexedLosses, otherLosses) = ([String](), [String]())
+    private var indexedLosses: [String] = []
+    private var otherLosses: [String] = []
 
     /// Losses that are named. The others are only counted.
     private static let lossesMax = 20

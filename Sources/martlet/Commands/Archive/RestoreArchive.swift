@@ -72,6 +72,7 @@ struct RestoreArchive: AsyncParsableCommand {
         let takesOver =
             !readOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners && plan.contains(where: \.usesArchive)
         var content = try content(of: plan, inventory, store, target, takesOver: takesOver)
+        let accepted = content.losses
         // The cluster rejects what it cannot create before the archive changes hands.
         try await create(plan, in: target, validateOnly: true)
         if readOnly {
@@ -96,7 +97,7 @@ struct RestoreArchive: AsyncParsableCommand {
                 content = try self.content(of: plan, inventory, store, target, takesOver: false)
             }
         }
-        for loss in content.losses { Console.line("--allow-incomplete: \(loss)") }
+        for loss in accepted + content.losses.filter({ !accepted.contains($0) }) { Console.line("--allow-incomplete: \(loss)") }
         RestoreReport(plan: plan, inventory: inventory, isLatest: latest).show(restoresAll: topics.isEmpty)
 
         var failures: [String] = []
