@@ -42,6 +42,11 @@ package struct HealthProblem: Sendable, Equatable {
             self == Kind.diskFull || name == NodeProblem.Kind.slowDisk.rawValue || name == NodeProblem.Kind.damagedData.rawValue
         }
 
+        /// Whether the node leaves the archive alone, because it is not its cluster's.
+        package var barsArchive: Bool {
+            [NodeProblem.Kind.archiveNotOwned, .archiveMisplaced, .archiveAhead].contains { $0.rawValue == name }
+        }
+
         /// Every kind that this release can report.
         package static let all: [Kind] =
             [

@@ -17,8 +17,10 @@ struct NodeRules {
         for node in facts.nodes {
             problems += node.securityProblems.map { reported($0, by: node.id) }
             guard let report = node.report else { continue }
-            problems += report.problems.map { reported($0, by: node.id) }
-            problems += upkeep(report, of: node.id)
+            let own = report.problems.map { reported($0, by: node.id) } + upkeep(report, of: node.id)
+            // Such a node's uploads fail as well, but the object store is not to blame.
+            let isBarred = own.contains { $0.kind.barsArchive }
+            problems += own.filter { !isBarred || $0.kind != .notArchived }
         }
         return problems
     }

@@ -20,6 +20,8 @@ package struct ClusterManifestWriter: Sendable {
         /// The cluster no longer has these topics, but this node has not seen their deletion. Their objects are left alone, because the
         /// metadata may have lost them in an unclean recovery.
         package var abandoned: [ClusterManifest.Topic]
+        /// Whether the store had something else before.
+        package var hasChanged: Bool
     }
 
     /// What the cluster has now.
@@ -40,20 +42,25 @@ package struct ClusterManifestWriter: Sendable {
         try copies.requireNoLaterWriter(than: stamp)
         let stored = try copies.newest.map { try ClusterManifest(decoding: $0.body) }
         let previous = try stored ?? ClusterManifest.read(ownerEpoch: ownerEpoch - 1, in: store) ?? ClusterManifest()
-        var (next, abandoned) = try continuing(previous) { topic in try Self.hasOwnManifests(topic, ownerEpoch: ownerEpoch, in: store) }
+        var (next, abandoned) = try continuing(previous, isTakeover: previous.ownerEpoch != ownerEpoch) { topic in
+            try Self.hasOwnManifests(topic, ownerEpoch: ownerEpoch, in: store)
+        }
         (next.ownerEpoch, next.writtenAt) = (ownerEpoch, previous.writtenAt)
+        let hasChanged = next != stored
         // Before it deletes objects, a controller writes the manifest itself, so that its predecessor's late requests lose against it.
-        if next != stored || !copies.isWhole || !next.deletedTopics.isEmpty && copies.newest?.stamp.rank != stamp.rank {
+        if hasChanged || !copies.isWhole || !next.deletedTopics.isEmpty && copies.newest?.stamp.rank != stamp.rank {
             next.writtenAt = now
             try ManifestCopies(name, as: .cluster, in: store).replace(with: next.encoded, stamp: stamp, in: store)
         }
-        return Outcome(deletedTopics: next.deletedTopics, abandoned: abandoned)
+        return Outcome(deletedTopics: next.deletedTopics, abandoned: abandoned, hasChanged: hasChanged)
     }
 
     /// Adds what only the previous manifest knows: the topics that wait to be restored, and the deleted ones.
-    /// - Parameter wasRestored: whether all partitions of a topic had been restored.
+    /// - Parameters:
+    ///   - isTakeover: the previous manifest belongs to an earlier owner epoch.
+    ///   - wasRestored: whether all partitions of a topic had been restored.
     private func continuing(
-        _ previous: ClusterManifest, wasRestored: (ClusterManifest.Topic) throws -> Bool
+        _ previous: ClusterManifest, isTakeover: Bool, wasRestored: (ClusterManifest.Topic) throws -> Bool
     ) rethrows -> (ClusterManifest, abandoned: [ClusterManifest.Topic]) {
         var next = own
         var abandoned: [ClusterManifest.Topic] = []
@@ -67,6 +74,10 @@ package struct ClusterManifestWriter: Sendable {
                 next.deletedTopics.append(last)
             } else if topic.isRestored, deleted[topic.id] != nil {
                 // Deleting a topic whose restore is stuck, in order to try again, must not delete the only copy of its records.
+                (topic.clusterID, topic.isRestored) = ("", false)
+                next.topics.append(topic)
+            } else if topic.isArchived, isTakeover {
+                // The cluster was started from a backup that is older than the topic.
                 (topic.clusterID, topic.isRestored) = ("", false)
                 next.topics.append(topic)
             } else if topic.isArchived {
@@ -96,7 +107,8 @@ extension ClusterManifest {
         let id = "\(image.clusterID)"
         clusterID = id
         settings = (image.brokerConfigs[MetadataImage.clusterDefaults] ?? [:]).filter { name, _ in
-            name != BrokerConfigs.archiveID.name && BrokerConfigs.definition(name)?.isSensitive == false
+            ![BrokerConfigs.archiveID.name, BrokerConfigs.archiveTakeoverEpoch.name].contains(name)
+                && BrokerConfigs.definition(name)?.isSensitive == false
         }
         var inherited: [String: String] = [:]
         for setting in TopicConfigs.all {

@@ -62,7 +62,7 @@ extension MetadataImage {
                             fallback: fallback)
                 }, command: { .setTopicConfigs(topic: topic.id, $0) })
         case .node(let target):
-            guard nodes[target] != nil || brokerConfigs[target] != nil else {
+            guard nodes[target] != nil || brokerConfigs[target] != nil && target.rawValue >= Self.clusterDefaults.rawValue else {
                 throw OperationError(.invalidRequest, "there is no node \(target)")
             }
             return brokerTable(target, node, staticConfigs)

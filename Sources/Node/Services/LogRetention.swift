@@ -40,7 +40,7 @@ final class LogRetention: CoreService {
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.node.configuration.limits.journal.freeBytesReserve
         let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.diskRoomBytes ?? .max < reserve / 2
-        let trustsArchive = context.node.gateway.archive.store?.isForeign != true
+        let trustsArchive = context.node.gateway.archive.store?.standing.isBarred != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         features.usesPublishing = false

@@ -40,7 +40,7 @@ package struct ArchivedPartition: Sendable {
             (startOffset, hasManifest) = (manifest.startOffset, true)
             objects = manifest.segments.map { Object(name: $0.name, size: $0.size, maxTimestamp: $0.maxTimestamp) }
             writtenAt = manifest.writtenAt
-            leaderEpoch = manifest.segments.reduce(manifest.leaderEpoch) { max($0, $1.epoch) }
+            leaderEpoch = manifest.highestEpoch
             return
         }
         let names = try listed ?? place.listObjects(in: store)
@@ -81,6 +81,12 @@ package struct ArchivedPartition: Sendable {
         if let last = objects.lastIndex(where: { missing.contains($0.name) }) { objects.removeFirst(last + 1) }
         startOffset = objects.first.map { max(startOffset, $0.name.baseOffset) } ?? end
         gap = nil
+    }
+
+    /// Whether any object has a transactional batch. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package func hasTransactions(in store: any ObjectStore) throws -> Bool {
+        try store.mapConcurrently(objects) { try ArchiveLabel.read(place.name(of: $0.name), in: store).hasTransactions }.contains(true)
     }
 
     /// Where a restore to a recovery point ends the partition: at its first commit marker from the point's offset on. Blocks.

@@ -99,6 +99,9 @@ enum ArchivingCommand: PartitionCommand {
             partition.image.archive.replace(by: segment)
             if partition.image.archive.segment(holding: segment.endOffset - 1) == segment {
                 partition.leadership?.noteObsolete(replaced.filter { $0 != segment.name })
+                if let leadership = partition.leadership, partition.usesManifest {
+                    leadership.rewrittenOffsets.append(segment.baseOffset..<segment.endOffset)
+                }
             }
             partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
@@ -107,6 +110,7 @@ enum ArchivingCommand: PartitionCommand {
         case .leaveArchive:
             partition.leadership?.noteObsolete(partition.image.archive.segments.map(\.name))
             partition.leadership?.hasLeftArchive = true
+            partition.leadership?.rewrittenOffsets = [0..<Int64.max]
             partition.image.archive.removeAll()
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
             partition.leadership?.mustTidyArchive = true

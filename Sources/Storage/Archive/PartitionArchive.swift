@@ -22,7 +22,7 @@ package struct PartitionArchive: Hashable, Sendable {
     package var endOffset: Int64? { segments.last?.endOffset }
 
     /// The total size of the archived batches.
-    package var byteCount: Int64 { segments.reduce(0) { $0 + $1.size } }
+    package private(set) var byteCount: Int64 = 0
 
     /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
     /// the same records, or the records may have been deleted meanwhile.
@@ -32,6 +32,7 @@ package struct PartitionArchive: Hashable, Sendable {
         guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
         if segments.isEmpty { startOffset = logStart }
         segments.append(segment)
+        byteCount &+= segment.size
     }
 
     /// Replaces a run of segments with their compacted version. The first ones, or all of them, may have been deleted meanwhile.
@@ -39,12 +40,13 @@ package struct PartitionArchive: Hashable, Sendable {
         guard let first = number(of: segment.baseOffset), let last = number(of: segment.endOffset - 1),
             segments[first].baseOffset >= segment.baseOffset, segments[last].endOffset == segment.endOffset
         else { return }
+        byteCount = segments[first...last].reduce(byteCount &+ segment.size) { $0 &- $1.size }
         segments.replaceSubrange(first...last, with: [segment])
     }
 
     mutating func noteCleaned(upTo offset: Int64) { cleanedUpTo = max(cleanedUpTo, min(offset, endOffset ?? 0)) }
 
-    mutating func removeAll() { (segments, startOffset, cleanedUpTo) = ([], 0, 0) }
+    mutating func removeAll() { (segments, startOffset, cleanedUpTo, byteCount) = ([], 0, 0, 0) }
 
     func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
 
@@ -54,6 +56,7 @@ package struct PartitionArchive: Hashable, Sendable {
     mutating func removeBelow(_ offset: Int64) -> Bool {
         guard !segments.isEmpty, offset > startOffset else { return false }
         let gone = number(of: offset) ?? segments.count
+        byteCount = segments[..<gone].reduce(byteCount) { $0 &- $1.size }
         segments.removeFirst(gone)
         // Checkpoints do not keep an empty archive's start offset, so reset it here too.
         startOffset = segments.isEmpty ? 0 : offset
@@ -115,6 +118,7 @@ extension PartitionArchive {
         for _ in 0..<count {
             guard let segment = ArchivedSegment(reading: &buffer, compacted: compacted) else { return nil }
             segments.append(segment)
+            byteCount &+= segment.size
         }
     }
 }

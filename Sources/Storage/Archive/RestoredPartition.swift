@@ -65,6 +65,7 @@ final class PartitionRestorer {
         let (settings, index) = (partition.settings.archive ?? ArchiveSettings(), Int(partition.settings.place.partition))
         return RestoreScan.Rules(
             recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
+            ownerEpoch: settings.restoredOwnerEpoch,
             abortedMax: partition.replica.featureLevel >= .abortIndex ? partition.limits.recordLog.abortedPerSegment : .max,
             downloadBytesMax: 4 * Int64(partition.limits.archive.objectBytesMax), mutant: partition.mutant)
     }

@@ -33,6 +33,15 @@ package struct ArchiveOwner: Hashable, Sendable {
         }
     }
 
+    /// The owner of an epoch that has begun. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package static func read(epoch: UInt32, in store: any ObjectStore) throws -> ArchiveOwner {
+        guard
+            let owner = try ManifestFile.read(name(ofEpoch: epoch), as: .owner, in: store).file.flatMap({ ArchiveOwner(decoding: $0.body) })
+        else { throw ArchiveObjectError("\(name(ofEpoch: epoch)) is missing or damaged") }
+        return owner
+    }
+
     /// Makes a cluster the owner, unless it already is. Blocks.
     ///
     /// Read the rest of the manifest only afterwards. The previous owner deletes an object only if it has removed it from the manifest and
@@ -46,6 +55,14 @@ package struct ArchiveOwner: Hashable, Sendable {
         from former: ArchiveOwner?, for clusterID: String, newArchiveID: String, at now: WallTime, in store: any ObjectStore
     ) throws -> ArchiveOwner {
         if let former, former.clusterID == clusterID { return former }
+        return try beginEpoch(after: former, for: clusterID, newArchiveID: newArchiveID, at: now, in: store)
+    }
+
+    /// As ``take(from:for:newArchiveID:at:in:)``, but also for the cluster that is the owner.
+    @discardableResult
+    static func beginEpoch(
+        after former: ArchiveOwner?, for clusterID: String, newArchiveID: String, at now: WallTime, in store: any ObjectStore
+    ) throws -> ArchiveOwner {
         let owner = ArchiveOwner(
             archiveID: former?.archiveID ?? newArchiveID, clusterID: clusterID, epoch: (former?.epoch ?? 0) + 1, since: now)
         let content = ManifestFile(.owner, owner.encoded).encoded
