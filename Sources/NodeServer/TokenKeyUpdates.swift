@@ -87,7 +87,7 @@ struct TokenKeyUpdates {
             let token = try bearerToken()
             let response: HTTPGet.Response
             do {
-                let tls = isSecure ? try TLSDialler(authorities: options.authorities) : nil
+                let tls = isSecure ? try TLSDialler(authorities: options.authorities, password: options.authoritiesPassword) : nil
                 var request = HTTPGet(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
                 if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
                 response = try await request.send()

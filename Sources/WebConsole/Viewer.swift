@@ -20,6 +20,7 @@ actor Viewer {
         var address: BrokerAddress
         var speaksTLS: Bool
         var authorities: String?
+        var authoritiesPassword: String?
     }
 
     nonisolated let login: ClientLogin?
@@ -97,7 +98,7 @@ actor Viewer {
         (options.connectTimeout, options.requestTimeout, options.retryTimeout) = (patience, patience, patience / 2)
         options.login = login
         // Never present the node's own certificate: that would give the viewer the node's permissions.
-        if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities) }
+        if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities, password: target.authoritiesPassword) }
         return KafkaClient(bootstrap: [target.address], options: options)
     }
 

@@ -84,7 +84,7 @@ package actor WebConsole {
             let address = advertised(listener)
             return Viewer.ConnectionTarget(
                 address: BrokerAddress(host: address.host, port: Int(address.port)), speaksTLS: listener.security != .plaintext,
-                authorities: console.authorities)
+                authorities: console.authorities, authoritiesPassword: console.authoritiesPassword)
         }
         self.target = target
         mechanisms = console.listener?.login?.mechanisms ?? []

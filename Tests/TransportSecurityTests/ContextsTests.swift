@@ -82,7 +82,7 @@ import Testing
         #expect(try problem { $0.key = folder.file("client.key") }.contains("is not the key of the certificate in"))
         #expect(try problem { $0.authorities = nil }.contains("set tls.ca"))
         try folder.write("rubbish", to: "store.p12")
-        #expect(try problem { $0.certificate = folder.file("store.p12") }.contains("openssl pkcs12 -in"))
+        #expect(try problem { $0.certificate = folder.file("store.p12") }.hasSuffix("nor is it a PKCS#12 store"))
     }
 
     @Test func linesThatRepeatAreCounted() {

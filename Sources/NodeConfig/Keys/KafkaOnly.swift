@@ -33,14 +33,26 @@ enum KafkaOnly {
         case "advertised.host.name", "advertised.port":
             self = .refused("set advertised.listeners, for instance PLAINTEXT://broker.example.com:9092")
         case let key where Self.names.contains(key) || Self.families.contains(where: key.hasPrefix): self = .idle
+        case let key where Self.ofClients.contains(key) || Self.plugIns.contains(where: key.hasPrefix): self = .idle
         default: return nil
         }
     }
 
     /// Whether a setting may belong to a plug-in or to a vendor's extension, which can define any key.
     static func isOfPlugIn(_ key: String) -> Bool {
-        ["confluent.", "remote.", "kafka.metrics.", "zookeeper."].contains(where: key.hasPrefix)
+        ["confluent.", "remote.", "kafka.metrics.", "zookeeper."].contains(where: key.hasPrefix) || plugIns.contains(where: key.hasPrefix)
     }
+
+    /// Prefixes under which plug-ins have their settings. Those that protect anything need a class, which is rejected.
+    private static let plugIns = ["kafka.rest.", "ldap.", "rlmm.config.", "rsm.config.", "cruise.control.", "prometheus.metrics."]
+
+    /// Settings of clients, which people put into a broker's file and Kafka ignores there.
+    private static let ofClients = Set(
+        """
+        acks auto.offset.reset batch.size bootstrap.servers buffer.memory client.id enable.auto.commit enable.idempotence
+        fetch.message.max.bytes group.id linger.ms max.partition.fetch.bytes max.poll.interval.ms max.poll.records max.request.size
+        retries security.protocol session.timeout.ms
+        """.split(whereSeparator: \.isWhitespace).map(String.init))
 
     /// Prefixes of settings that only Kafka has. Do not add a prefix of security settings: it would hide misspelt names.
     private static let families = [

@@ -47,7 +47,7 @@ package enum OwnKey: String, CaseIterable {
         case .dataDir: [BrokerConfigs.logDirs.name, BrokerConfigs.logDir.name]
         case .listen: [BrokerConfigs.listeners.name]
         case .advertised: [BrokerConfigs.advertisedListeners.name]
-        case .peers: ["controller.quorum.voters"]
+        case .peers: [KafkaQuorum.voters]
         case .tlsCertificate: [BrokerConfigs.sslKeystoreLocation.name]
         case .tlsCA: [BrokerConfigs.sslTruststoreLocation.name]
         default: []

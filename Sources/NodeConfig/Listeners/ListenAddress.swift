@@ -24,12 +24,13 @@ package struct ListenAddress: Hashable {
         guard setting.value.count(where: { $0 == "," }) < addressesMax else {
             throw ConfigurationError(setting, "\(setting.key) has more than \(addressesMax) addresses")
         }
-        for part in setting.value.split(separator: ",", omittingEmptySubsequences: false) {
+        for part in setting.value.split(separator: ",") where !part.allSatisfy(\.isWhitespace) {
             guard let address = ListenAddress(part.drop { $0 == " " }, portNeeded: portNeeded) else {
                 throw ConfigurationError(setting, allowed: allowed(setting))
             }
             found.append(address)
         }
+        guard !found.isEmpty else { throw ConfigurationError(setting, allowed: allowed(setting)) }
         return found
     }
 

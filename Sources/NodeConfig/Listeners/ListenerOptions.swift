@@ -25,15 +25,14 @@ package struct ListenerOptions {
     /// The source of the keys that verify OAUTHBEARER tokens; nil if that mechanism is not enabled.
     package var tokenKeys: TokenKeyOptions?
 
-    /// The address to advertise to clients. If none is configured, this is the bind address, or the host name for a wildcard bind address.
+    /// The address to advertise to clients. If none is configured, this is the bind address. The host name replaces a wildcard address.
     ///
     /// - Returns: the address, and a warning if it was guessed.
     package func advertisedAddress(hostName: @autoclosure () -> String) -> (address: HostPort, warning: String?) {
-        if let advertised {
-            return (HostPort(host: advertised.host, port: advertised.port == 0 ? address.port : advertised.port), nil)
-        }
-        guard address.isOnAllAddresses else { return (address, nil) }
-        let guess = HostPort(host: hostName(), port: address.port)
+        var wanted = advertised ?? address
+        if wanted.port == 0 { wanted.port = address.port }
+        guard wanted.isOnAllAddresses else { return (wanted, nil) }
+        let guess = HostPort(host: hostName(), port: wanted.port)
         return (guess, "advertising \(guess) to clients: if they cannot reach this machine by that name, set --advertised")
     }
 }

@@ -11,7 +11,12 @@ extension ListenerSettings {
         plainUsers, BrokerConfigs.saslEnabledMechanisms.name, BrokerConfigs.connectionsMaxReauth.name, "scram-sha-256.sasl.jaas.config",
         "scram-sha-512.sasl.jaas.config", BrokerConfigs.saslServerMaxReceiveSize.name,
         BrokerConfigs.connectionFailedAuthenticationDelay.name,
-    ])
+    ]).union(LoginMechanism.all.map(sessionKey))
+
+    /// The session lifetime of one mechanism.
+    private static func sessionKey(_ mechanism: LoginMechanism) -> String {
+        "\(mechanism.name.lowercased()).\(BrokerConfigs.connectionsMaxReauth.name)"
+    }
 
     /// Reads the authentication settings of a SASL listener.
     mutating func login(
@@ -32,11 +37,28 @@ extension ListenerSettings {
         }
         let tokenKeys = mechanisms.contains(.oauthBearer) ? try tokenKeys(of: listener, setting ?? listen) : nil
         rules.tokens = tokenKeys?.tokens
-        let sessionMax = try read(BrokerConfigs.connectionsMaxReauth, of: listener)
-        if sessionMax > .zero { rules.sessionMax = sessionMax }
+        rules.sessionMax = try sessionMax(of: listener, mechanisms)
         rules.refusalDelay = try read(BrokerConfigs.connectionFailedAuthenticationDelay, of: listener)
         rules.frameBytesMax = try read(BrokerConfigs.saslServerMaxReceiveSize, of: listener)
         return (rules, tokenKeys)
+    }
+
+    /// A listener has one session lifetime. If its mechanisms have their own, the shortest applies to all. Nil if it is unlimited.
+    private func sessionMax(of listener: String, _ mechanisms: [LoginMechanism]) throws(ConfigurationError) -> Duration? {
+        let key = BrokerConfigs.connectionsMaxReauth
+        var lifetimes: [Duration] = []
+        for mechanism in mechanisms {
+            guard let own = settings[Self.key(Self.sessionKey(mechanism), of: listener)] else {
+                lifetimes.append(try read(key, of: listener))
+                continue
+            }
+            do throws(ConfigProblem) {
+                lifetimes.append(key.value(of: try BrokerConfigs.normalized(key.name, own.value)))
+            } catch {
+                throw ConfigurationError(own, error.message)
+            }
+        }
+        return lifetimes.filter { $0 > .zero }.min()
     }
 
     /// The listener's own value of a setting, or else the value for all listeners, or else the default.

@@ -40,8 +40,14 @@ extension ListenerSettings {
         return tls
     }
 
-    private func setting(_ key: String, of listener: String) -> Setting? {
-        settings["\(Self.ownPrefix)\(listener.lowercased()).\(key)"] ?? settings[key]
+    func setting(_ key: String, of listener: String) -> Setting? { settings[Self.key(key, of: listener)] ?? settings[key] }
+
+    /// One for each list of TLS versions that names a version before TLS 1.2.
+    var oldVersionWarnings: [String] {
+        settings.sorted { $0.key < $1.key }.filter { $0.key.hasSuffix(BrokerConfigs.sslEnabledProtocols.name) }.compactMap { _, setting in
+            let old = ConfigKind.list(setting.value).filter { !["TLSv1.2", "TLSv1.3"].contains($0) }
+            return old.isEmpty ? nil : "\(setting.key): only TLSv1.2 and TLSv1.3 are supported, not \(old.joined(separator: ", "))"
+        }
     }
 
     /// The normalized value of a Kafka setting for this listener.
@@ -66,21 +72,19 @@ extension ListenerSettings {
             files: TLSFiles(
                 certificate: certificate.value, key: key, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
                 authorities: setting(OwnKey.tlsCA.rawValue, of: listener)?.value))
-        for type in [BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslTruststoreType.name] {
-            do throws(ConfigurationError) {
-                _ = try value(type, of: listener)
-            } catch {
-                throw ConfigurationError(
-                    "\(error); convert a store with openssl pkcs12 -in STORE -nodes -out node.pem (first convert JKS to PKCS#12 with keytool)"
-                )
-            }
+        options.files.storePassword = setting(BrokerConfigs.sslKeystorePassword.name, of: listener)?.value
+        options.files.authoritiesPassword = setting(BrokerConfigs.sslTruststorePassword.name, of: listener)?.value
+        // The content decides how a file is read: like Java, which opens a PKCS#12 store whose type is given as JKS.
+        for key in [BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslTruststoreType.name] {
+            guard let type = setting(key, of: listener), !["PEM", "PKCS12", "JKS", "JCEKS"].contains(type.value.uppercased()) else { continue }
+            throw ConfigurationError(type, allowed: "PEM or PKCS12")
         }
         options.policy = try policy(of: listener)
         if options.policy.peerCertificate != .none, options.files.authorities == nil,
             let asked = setting(BrokerConfigs.sslClientAuth.name, of: listener)
         {
             throw ConfigurationError(
-                asked, "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file")
+                asked, "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file or PKCS#12 store")
         }
         if let name = setting(OwnKey.tlsPrincipal.rawValue, of: listener) {
             guard let known = TLSOptions.ClientName(rawValue: name.value) else {

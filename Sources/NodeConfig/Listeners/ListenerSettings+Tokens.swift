@@ -34,9 +34,11 @@ extension ListenerSettings {
         }
         let least = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoff, of: listener)
         let most = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoffMax, of: listener)
+        let module = try settings["\(own)\(Self.module)"].map { setting throws(ConfigurationError) in try Self.moduleOptions(setting) }
         return TokenKeyOptions(
             tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address,
-            authorities: try settings["\(own)\(Self.module)"].flatMap { module throws(ConfigurationError) in try Self.authorities(module) },
+            authorities: module?[BrokerConfigs.sslTruststoreLocation.name],
+            authoritiesPassword: module?[BrokerConfigs.sslTruststorePassword.name],
             bearerTokenFile: try bearerTokenFile(of: listener, for: place),
             refresh: try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRefresh, of: listener),
             backoff: least...max(least, most))
@@ -65,16 +67,11 @@ extension ListenerSettings {
     }
 
     /// Kafka configures the identity provider's CAs in the JAAS line of its login module.
-    private static func authorities(_ setting: Setting) throws(ConfigurationError) -> String? {
+    private static func moduleOptions(_ setting: Setting) throws(ConfigurationError) -> NameTable<String> {
         let options = try jaasOptions(setting)
         if let unsigned = options.names.first(where: { $0.hasPrefix("unsecured") }) {
             throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for unsigned tokens, which are not accepted")
         }
-        guard let file = options[BrokerConfigs.sslTruststoreLocation.name] else { return nil }
-        guard options[BrokerConfigs.sslTruststoreType.name]?.uppercased() ?? "PEM" == "PEM" else {
-            throw ConfigurationError(
-                setting, "\(setting.key): ssl.truststore.type must be PEM, and ssl.truststore.location must be a PEM file")
-        }
-        return file
+        return options
     }
 }

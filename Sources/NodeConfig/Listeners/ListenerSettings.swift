@@ -10,8 +10,14 @@ package struct ListenerSettings {
         "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
         BrokerConfigs.sslEnabledProtocols.name,
         BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
-        BrokerConfigs.sslTruststoreType.name,
+        BrokerConfigs.sslTruststoreType.name, BrokerConfigs.sslKeystorePassword.name, BrokerConfigs.sslTruststorePassword.name,
     ]
+    /// Kafka's per-listener settings that have no effect here, and whose absence grants no access.
+    private static let idle = Set(
+        """
+        max.connection.creation.rate max.connections num.network.threads ssl.allow.dn.changes ssl.allow.san.changes
+        ssl.endpoint.identification.algorithm ssl.protocol ssl.secure.random.implementation
+        """.split(whereSeparator: \.isWhitespace).map(String.init))
 
     /// By ``canonical(_:)`` key.
     let settings: [String: Setting]
@@ -30,7 +36,7 @@ package struct ListenerSettings {
 
     init(_ settings: [String: Setting]) {
         self.settings = settings
-        ofControllers = Set(ConfigKind.list(settings["controller.listener.names"]?.value ?? "").map { $0.uppercased() })
+        ofControllers = Set(DeclaredListeners.controllers(in: settings))
     }
 
     private func isForClients(_ entry: ListenAddress) -> Bool { entry.name.map { !ofControllers.contains($0) } ?? true }
@@ -45,6 +51,15 @@ package struct ListenerSettings {
 
     /// Whether a key is a per-listener setting.
     static func isOwn(_ key: String) -> Bool { key.hasPrefix(ownPrefix) }
+
+    /// The key of a listener's own setting.
+    static func key(_ key: String, of listener: String) -> String { "\(ownPrefix)\(listener.lowercased()).\(key)" }
+
+    /// Whether Kafka or Martlet has this per-listener setting.
+    /// - Parameter key: without `listener.name.NAME.`.
+    static func isKnown(_ key: String) -> Bool {
+        ofTLS.contains(canonical(key)) || ofLogin.contains(key) || idle.contains(key) || KafkaSecuritySettings.name(ofListenerKey: key) != nil
+    }
 
     /// Splits `listener.name.NAME.KEY` into NAME, in lower case, and KEY.
     private static func split(_ key: String) -> (listener: String, key: String)? {
@@ -74,6 +89,7 @@ package struct ListenerSettings {
         if let certificate = settings[OwnKey.tlsCertificate.rawValue], !listeners.contains(where: { $0.security != .plaintext }) {
             warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
         }
+        warnings += oldVersionWarnings
         return listeners
     }
 
@@ -106,18 +122,7 @@ package struct ListenerSettings {
     private func spoken(
         by name: String, _ listen: Setting
     ) throws(ConfigurationError) -> (speaksTLS: Bool, asksForLogin: Bool) {
-        let defaults = ConfigKind.list(BrokerConfigs.listenerSecurityProtocolMap.defaultValue).map { $0.split(separator: ":") }
-        var spoken = Dictionary(uniqueKeysWithValues: defaults.map { (String($0[0]), String($0[1])) })
-        if let map = settings[BrokerConfigs.listenerSecurityProtocolMap.name] {
-            for entry in ConfigKind.list(map.value) {
-                let parts = entry.split(separator: ":", omittingEmptySubsequences: false)
-                guard parts.count == 2, !parts[0].isEmpty else {
-                    throw ConfigurationError(map, allowed: "NAME:PROTOCOL, for instance CLIENTS:SSL,LOCAL:PLAINTEXT")
-                }
-                spoken[parts[0].uppercased()] = parts[1].uppercased()
-            }
-        }
-        switch spoken[name] {
+        switch try DeclaredListeners.protocols(in: settings)[name] {
         case "PLAINTEXT": return (false, false)
         case "SSL": return (true, false)
         case "SASL_PLAINTEXT": return (false, true)
@@ -175,6 +180,7 @@ package struct ListenerSettings {
             guard exists else { throw missing }
             return true
         }
+        if Self.idle.contains(key) || KafkaOnly.isOfPlugIn(key) { return false }
         let kafkaName = KafkaSecuritySettings.name(ofListenerKey: key)
         guard Self.ofLogin.contains(key) || kafkaName != nil else {
             let known = Self.ofTLS.union(Self.ofLogin).sorted()

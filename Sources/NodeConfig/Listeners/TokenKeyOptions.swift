@@ -13,8 +13,10 @@ package struct TokenKeyOptions {
     package let place: Place
     /// The configured URL, for log messages.
     package let address: String
-    /// A PEM file with the CAs that may issue the provider's certificate; nil for the system's trusted CAs.
+    /// A file with the CAs that may issue the provider's certificate; nil for the system's trusted CAs.
     package var authorities: String?
+    /// The password of that file, if it is a PKCS#12 store.
+    package var authoritiesPassword: String?
     /// A file with the bearer token that requests for the keys carry; nil: they carry none.
     package var bearerTokenFile: String?
     package var refresh: Duration

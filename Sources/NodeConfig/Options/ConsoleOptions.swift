@@ -6,6 +6,8 @@ package struct ConsoleOptions {
     package var listener: ListenerOptions?
     /// A file with the CAs that the console trusts on that listener; nil for the system's trusted CAs.
     package var authorities: String?
+    /// The password of that file, if it is a PKCS#12 store.
+    package var authoritiesPassword: String?
     /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
 
@@ -29,6 +31,7 @@ package struct ConsoleOptions {
             listener = fit.first { peerHosts.contains(($0.advertised ?? $0.address).host) } ?? fit.first
         }
         authorities = settings[OwnKey.consoleCA.rawValue]?.value ?? listener?.tls?.files.authorities
+        authoritiesPassword = listener?.tls?.files.authoritiesPassword
     }
 
     /// The listeners that the console may use. SASL listeners come first. Without any, an admin port that other machines can reach may use

@@ -25,6 +25,10 @@ extension FirstUser {
         } catch {
             throw ConfigurationError(file, "\(file.key): \(error)")
         }
+        return salted(name: name.value, password: password)
+    }
+
+    static func salted(name: String, password: String) -> FirstUser {
         let iterations = ScramCredential.iterationsAllowed.lowerBound
         var credentials: [ScramMechanism: ScramCredential] = [:]
         for mechanism in ScramMechanism.allCases {
@@ -33,6 +37,6 @@ extension FirstUser {
                 mechanism, saltedPassword: mechanism.salted(password, salt: salt, iterations: iterations), salt: salt,
                 iterations: iterations)
         }
-        return FirstUser(name: name.value, credentials: credentials)
+        return FirstUser(name: name, credentials: credentials)
     }
 }

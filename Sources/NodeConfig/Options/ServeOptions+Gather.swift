@@ -18,18 +18,27 @@ extension ServeOptions {
         }
     }
 
-    /// What flags, environment and file say together, in that order of precedence.
+    /// What flags, environment, file and the variables of Kafka's images say together, in that order of precedence.
     ///
     /// - Parameter config: the file; that of `MARTLET_CONFIG` if nil.
     package static func gather(
         config: String?, flags: [Setting], environment: [String: String] = Variables.ofProcess
     ) throws(ConfigurationError) -> ServeOptions {
-        let file = try (config ?? environment["MARTLET_CONFIG"]).map { path throws(ConfigurationError) in try ConfigFile.read(path) }
+        var file: [Setting] = []
+        if let path = config ?? environment["MARTLET_CONFIG"] { file = try ConfigFile.read(path) }
+        let image = try ContainerImage(takenFrom: &file)
         let (variables, unknown) = try EnvironmentSettings.read(environment)
-        var options = try ServeOptions(places: [flags, variables, file ?? []])
+        let own = [flags, variables, file]
+        let kafka = try ImageSettings(environment, own: try SettingReader(own).settings, image: image)
+        let earlier = try EarlierData(own + kafka.places)
+        var options = try ServeOptions(places: earlier.places)
+        options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
         options.node.firstUsers = try FirstUser.read(options.given).map { [$0] } ?? []
+        for (name, password) in kafka.firstUsers where !options.node.firstUsers.contains(where: { $0.name == name }) {
+            options.node.firstUsers.append(.salted(name: name, password: password))
+        }
         options.queue = try QueueOptions.read(options.given)
         options.archive = try ArchiveOptions.read(options.given, environment: environment)
         options.warnings += options.archive?.warnings ?? []

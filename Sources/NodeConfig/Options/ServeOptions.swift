@@ -64,7 +64,11 @@ package struct ServeOptions {
         node.authorization = try Authorizer.Settings.read(effective, warnings: &warnings)
         if let (listen, _) = try peerAddresses() {
             let isLocal = ([listen] + peers.peers.map(\.address)).allSatisfy(\.host.isLoopbackHost)
-            peerTLS = try settings.peers(areLocal: isLocal)
+            switch try KafkaQuorum(settings, peers: peers, node: node.id, areLocal: isLocal) {
+            case .asPeers: peerTLS = try settings.peers(areLocal: isLocal)
+            case .alone: peers = PeerList()
+            case .plaintext(let warning): warnings.append(warning)
+            }
         }
         node.security = try NodeSecurity(self, settings)
         if let unsafe = node.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: nil) }) {

@@ -1,7 +1,8 @@
+import ClusterMetadata
 import Foundation
 
 /// Settings from environment variables: `MARTLET_DATA_DIR` for `data-dir` and so on, and `MARTLET_SET_num_partitions` for any other key,
-/// with `_` for its dots and dashes, in upper or lower case.
+/// with `_` for its dots and dashes, in upper or lower case. `SET_` may be left out, as in `MARTLET_NODE_ID`.
 enum EnvironmentSettings {
     /// Variables that other commands or the scripts read.
     private static let others: Set<String> = [
@@ -14,6 +15,7 @@ enum EnvironmentSettings {
     /// - Returns: the settings, sorted by name, and the names of unknown `MARTLET_` variables.
     static func read(_ environment: [String: String]) throws(ConfigurationError) -> (settings: [Setting], unknown: [String]) {
         var settings: [Setting] = []
+        var short: [Setting] = []
         var unknown: [String] = []
         for (name, value) in environment.sorted(by: { $0.key < $1.key }) where name.hasPrefix("MARTLET_") {
             if let own = OwnKey.allCases.first(where: { $0.environmentName == name }) {
@@ -27,11 +29,20 @@ enum EnvironmentSettings {
                     throw ConfigurationError("environment variable \(name): no setting has that name\(near)")
                 }
                 settings.append(Setting(key: key, value: value, source: .environment(name)))
-            } else if !others.contains(name) {
-                unknown.append(name)
+            } else if !others.contains(name), !Variables.isOfKubernetes(name, value) {
+                let plain = name.dropFirst("MARTLET_".count).lowercased()
+                // MARTLET_LOG_DIR may well be meant for log files, and must not move the data.
+                guard let key = keys[plain] ?? keyOfListener(plain), ListenerSettings.canonical(key) != OwnKey.dataDir.rawValue else {
+                    unknown.append(name)
+                    continue
+                }
+                var setting = Setting(key: key, value: value, source: .environment(name))
+                setting.wasIgnoredBefore = true
+                if !value.isEmpty { short.append(setting) }
             }
         }
-        return (settings, unknown)
+        let spelledOut = Set(settings.map { ListenerSettings.canonical($0.key) })
+        return (settings + short.filter { !spelledOut.contains(ListenerSettings.canonical($0.key)) }, unknown)
     }
 
     private static let keys = Dictionary(SettingTable.names.map { (underscored($0), $0) }) { first, _ in first }
@@ -41,8 +52,9 @@ enum EnvironmentSettings {
         let start = underscored(ListenerSettings.ownPrefix)
         guard name.hasPrefix(start) else { return nil }
         let rest = name.dropFirst(start.count)
-        guard let key = ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).first(where: { rest.hasSuffix("_" + underscored($0)) })
-        else { return nil }
+        let aliases = [BrokerConfigs.sslKeystoreLocation.name, BrokerConfigs.sslTruststoreLocation.name]
+        let endings = ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).union(aliases).filter { rest.hasSuffix("_" + underscored($0)) }
+        guard let key = endings.max(by: { $0.count < $1.count }) else { return nil }
         return "\(ListenerSettings.ownPrefix)\(rest.dropLast(key.count + 1)).\(key)"
     }
 
@@ -53,7 +65,7 @@ enum EnvironmentSettings {
 
     /// The warning for an unknown variable.
     static func warning(ofUnknown name: String) -> String {
-        let near = Spelling.suggestion(for: name, among: OwnKey.allCases.map(\.environmentName) + ["MARTLET_CONFIG"])
+        let near = Spelling.suggestion(for: name, among: OwnKey.allCases.map(\.environmentName) + ["MARTLET_CONFIG", "MARTLET_NODE_ID"])
         return "environment variable \(name) is not used by martlet serve\(near)"
     }
 }
@@ -62,6 +74,12 @@ enum EnvironmentSettings {
 /// variables. `docker run --env-file` does not, and it also keeps the carriage returns of a file from Windows.
 package enum Variables {
     package static let ofProcess = meant(ProcessInfo.processInfo.environment)
+
+    /// Whether Kubernetes sets this variable for a Service, or Docker for a linked container.
+    static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
+        name.contains(#/_SERVICE_(HOST$|PORT$|PORT_)|_PORT_\d+_(TCP|UDP|SCTP)/#)
+            || (name.hasSuffix("_PORT") && ["tcp://", "udp://", "sctp://"].contains(where: value.hasPrefix))
+    }
 
     static func meant(_ variables: [String: String]) -> [String: String] {
         var meant = variables

@@ -20,13 +20,22 @@ package struct Setting: Hashable {
     package var key: String
     package var value: String
     package var source: SettingSource
+    /// Whether releases up to 0.2.0 did not read its source. Such a setting must not break a node that ran with them.
+    var wasIgnoredBefore = false
 
     package init(key: String, value: String, source: SettingSource) { (self.key, self.value, self.source) = (key, value, source) }
+
+    /// A setting that follows from this one, with the same source.
+    func with(_ key: String, _ value: String) -> Setting {
+        var setting = self
+        (setting.key, setting.value) = (key, value)
+        return setting
+    }
 
     /// The value for log messages, with secrets hidden.
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
-        if isSecret || KafkaOnly.isOfPlugIn(key) { return "[hidden]" }
+        if isSecret || KafkaOnly.isOfPlugIn(key) || key.contains(".confluent.") { return "[hidden]" }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
     }
 

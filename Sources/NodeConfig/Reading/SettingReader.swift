@@ -9,7 +9,7 @@ struct SettingReader {
         var settings: [String: Setting] = [:]
         for place in places {
             var given: [String: Setting] = [:]
-            for setting in place {
+            for setting in KafkaSpellings.resolved(place) {
                 let key = ListenerSettings.canonical(setting.key)
                 if let other = given[key] { throw Self.twice(setting, other) }
                 given[key] = setting

@@ -15,9 +15,14 @@ public struct TLSDialler: Sendable {
     ///   - certificate: the client certificate, a PEM file; nil: none.
     ///   - key: the certificate's private key; nil: in the same file.
     public init(authorities: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
+        try self.init(authorities: authorities, password: nil, certificate: certificate, key: key)
+    }
+
+    /// - Parameter password: that of `authorities`, if it is a PKCS#12 store.
+    package init(authorities: String?, password: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
-        if let authorities { configuration.trustRoots = .certificates(try TLSMaterial.certificates(authorities)) }
+        if let authorities { configuration.trustRoots = .certificates(try TLSMaterial.authorities(authorities, password: password)) }
         if let certificate { try Self.show(TLSFiles(certificate: certificate, key: key ?? certificate), by: &configuration) }
         do {
             try self.init(configuration)
@@ -32,8 +37,9 @@ public struct TLSDialler: Sendable {
     }
 
     private static func show(_ files: TLSFiles, by configuration: inout TLSConfiguration) throws(TLSProblem) {
-        configuration.certificateChain = try TLSMaterial.certificates(files.certificate).map { .certificate($0) }
-        configuration.privateKey = .privateKey(try TLSMaterial.key(files))
+        let (chain, key) = try TLSMaterial.identity(files)
+        configuration.certificateChain = chain.map { .certificate($0) }
+        configuration.privateKey = .privateKey(key)
     }
 
     /// Accepts any server certificate. Use it only to check that a server is reachable, and never to send sensitive data.

@@ -14,9 +14,8 @@ struct TLSMaterial: Sendable {
     /// Reads the files; blocks on the disk.
     init(_ files: TLSFiles) throws(TLSProblem) {
         self.files = files
-        chain = try Self.certificates(files.certificate)
-        key = try Self.key(files)
-        authorities = if let path = files.authorities { try Self.certificates(path) } else { [] }
+        (chain, key) = try Self.identity(files)
+        authorities = if let path = files.authorities { try Self.authorities(path, password: files.authoritiesPassword) } else { [] }
         chainDetails = try Self.details(chain, files.certificate)
         authorityDetails = try Self.details(authorities, files.authorities ?? "")
     }
@@ -55,8 +54,44 @@ struct TLSMaterial: Sendable {
 
     // MARK: Reading
 
-    static func certificates(_ path: String) throws(TLSProblem) -> [NIOSSLCertificate] {
+    /// The node's own certificate with its issuers, and its key. A PKCS#12 store holds both.
+    static func identity(_ files: TLSFiles) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
+        let (path, bytes) = (files.certificate, try read(files.certificate))
+        guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files)) }
+        let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword, setting: "ssl.keystore.password")
+        let identity = try PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword)
+        let chain = try certificates(inDER: identity.chain, path)
+        do {
+            return (chain, try NIOSSLPrivateKey(bytes: identity.key, format: .der))
+        } catch {
+            throw TLSProblem("the key in \(path) cannot be used for TLS: create an RSA or EC key (keytool -genkeypair -keyalg RSA)")
+        }
+    }
+
+    /// The trusted CAs in a PEM file or PKCS#12 store.
+    static func authorities(_ path: String, password: String?) throws(TLSProblem) -> [NIOSSLCertificate] {
         let bytes = try read(path)
+        guard PKCS12Store.isOne(bytes) else { return try certificates(inPEM: bytes, path) }
+        let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, setting: "ssl.truststore.password"))
+        return try certificates(inDER: store.trusted, path)
+    }
+
+    private static func certificates(inDER encoded: [[UInt8]], _ path: String) throws(TLSProblem) -> [NIOSSLCertificate] {
+        guard !encoded.isEmpty else { throw TLSProblem("\(path) holds no trusted certificate: add one with keytool -importcert") }
+        do {
+            return try encoded.map { try NIOSSLCertificate(bytes: $0, format: .der) }
+        } catch {
+            throw TLSProblem("a certificate in \(path) cannot be read")
+        }
+    }
+
+    private static func certificates(inPEM bytes: [UInt8], _ path: String) throws(TLSProblem) -> [NIOSSLCertificate] {
+        // The magic numbers of JKS and JCEKS.
+        if bytes.starts(with: [0xFE, 0xED, 0xFE, 0xED]) || bytes.starts(with: [0xCE, 0xCE, 0xCE, 0xCE]) {
+            throw TLSProblem(
+                "\(path) is a JKS store, which only Java reads; convert it to PKCS#12, and use the result in its place: "
+                    + "keytool -importkeystore -srckeystore \(path) -destkeystore store.p12 -deststoretype PKCS12")
+        }
         do {
             let found = try NIOSSLCertificate.fromPEMBytes(PEMText.plain(bytes))
             if !found.isEmpty { return found }
@@ -73,7 +108,7 @@ struct TLSMaterial: Sendable {
         return details
     }
 
-    static func key(_ files: TLSFiles) throws(TLSProblem) -> NIOSSLPrivateKey {
+    private static func key(_ files: TLSFiles) throws(TLSProblem) -> NIOSSLPrivateKey {
         let bytes = try read(files.key)
         do {
             // Always pass a callback. Without one, the library prompts for a password on the terminal.
@@ -92,8 +127,9 @@ struct TLSMaterial: Sendable {
     }
 
     private static func advice(_ path: String, _ bytes: [UInt8], _ tool: String) -> String {
-        let isStore = [".p12", ".pfx", ".jks", ".keystore", ".truststore"].contains { path.lowercased().hasSuffix($0) }
-        if isStore { return "; convert it with: openssl pkcs12 -in \(path) -nodes -out node.pem (a JKS store first with keytool)" }
+        if PKCS12Store.isOne(bytes) { return "; it is a PKCS#12 store: name it in tls.certificate or ssl.keystore.location" }
+        let isNamedAsStore = [".p12", ".pfx", ".jks", ".keystore", ".truststore"].contains { path.lowercased().hasSuffix($0) }
+        if isNamedAsStore { return "; nor is it a PKCS#12 store" }
         // Windows exports certificates as DER by default. These bytes begin a DER sequence.
         return bytes.starts(with: [0x30, 0x82])
             ? "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""

@@ -1,0 +1,33 @@
+import ClusterMetadata
+import Environment
+
+/// Resolves the older names that Kafka accepts beside, or in place of, the current ones.
+enum KafkaSpellings {
+    /// - Parameter place: the settings of one source.
+    static func resolved(_ place: [Setting]) -> [Setting] {
+        func given(_ key: String) -> Setting? { place.first { $0.key == key } }
+        var superseded: Set<String> = []
+        if let old = given(BrokerConfigs.brokerID.name), let id = given(BrokerConfigs.nodeID.name), [id.value, "-1"].contains(old.value) {
+            superseded.insert(old.key)
+        }
+        if given(BrokerConfigs.logDirs.name) != nil { superseded.insert(BrokerConfigs.logDir.name) }
+        var added: [Setting] = []
+        // Elsewhere `port` is a mistake, and must not open a listener on all addresses.
+        let (listeners, advertised) = (given(BrokerConfigs.listeners.name), given(BrokerConfigs.advertisedListeners.name))
+        if listeners != nil || given(BrokerConfigs.brokerID.name) != nil || given("zookeeper.connect") != nil {
+            let (host, port) = (given("host.name"), given("port"))
+            let (advertisedHost, advertisedPort) = (given("advertised.host.name"), given("advertised.port"))
+            if listeners == nil, let origin = host ?? port ?? (advertised == nil ? advertisedHost : nil) {
+                let address = "\(host?.value ?? ""):\(port?.value ?? "\(NodeDefaults.clientPort)")"
+                added.append(origin.with(BrokerConfigs.listeners.name, "\(NodeDefaults.listenerName)://\(address)"))
+            }
+            if advertised == nil, let advertisedHost {
+                let address = advertisedHost.value + (advertisedPort.map { ":\($0.value)" } ?? "")
+                added.append(advertisedHost.with(BrokerConfigs.advertisedListeners.name, address))
+            }
+            superseded.formUnion(["host.name", "port", "advertised.host.name"])
+            if advertised != nil || advertisedHost != nil { superseded.insert("advertised.port") }
+        }
+        return place.filter { !superseded.contains($0.key) } + added
+    }
+}
