@@ -97,7 +97,7 @@ struct ConfigurationTests {
             "node.state: drained",
             "m.yaml: node.state is stored in the cluster's metadata and cannot be set here: see martlet cluster --help"
         ),
-        ("broker.id: 1\nnode.id: 1", "m.yaml: broker.id and node.id are the same setting: give only one of them"),
+        ("broker.id: 2\nnode.id: 1", "m.yaml: broker.id and node.id are the same setting: give only one of them"),
         (
             "listener.name.PLAINTEXT.ssl.key.password: a\nlistener.name.plaintext.ssl.key.password: b",
             "m.yaml: listener.name.PLAINTEXT.ssl.key.password and listener.name.plaintext.ssl.key.password are the same setting: give only one of them"

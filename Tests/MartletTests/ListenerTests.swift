@@ -78,7 +78,6 @@ struct ListenerTests {
         ("\(tokens)keys.json", "expected an address like https://"),
         ("\(tokens)ftp://a/b", "expected an address like https://"),
         ("\(tokens)https://a/b\n\(module)unsecuredValidatorRequiredScope=x;", "for unsigned tokens"),
-        ("\(tokens)https://a/b\n\(module)ssl.truststore.location=a ssl.truststore.type=JKS;", "must be PEM"),
         (
             "\(tokens)https://a/b\nlistener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class: com.example.Validator",
             "com.example.Validator is not supported"
@@ -90,7 +89,7 @@ struct ListenerTests {
         ("listen: PLAINTEXT://:1,SSL://:2\nadvertised: a:3\ntls.certificate: a", "a host for all listeners"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: required", "needs the CAs that issue clients' certificates"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: maybe", "expected one of none, requested, required"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: JKS", "expected one of PEM"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: PKCS11", "expected PEM or PKCS12"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "expected a list of TLS_AES_128_GCM_SHA256"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "cipher suites cannot be chosen separately"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.principal.mapping.rules: RULE:x", "RULE:PATTERN/REPLACEMENT/"),

@@ -4,8 +4,11 @@ import ClusterMetadata
 enum BitnamiConventions {
     /// The special variables whose value may be in the file that `NAME_FILE` names.
     static let readFromFiles = Set(
-        ["CLIENT_USERS", "CLIENT_PASSWORDS", "INTER_BROKER_USER", "INTER_BROKER_PASSWORD", "CERTIFICATE_PASSWORD", "TLS_CLIENT_AUTH", "OPTS"]
-            .map { "KAFKA_\($0)" } + ["KAFKA_TLS_TYPE", "KAFKA_TLS_TRUSTSTORE_FILE"])
+        [
+            "CLIENT_USERS", "CLIENT_PASSWORDS", "INTER_BROKER_USER", "INTER_BROKER_PASSWORD", "CERTIFICATE_PASSWORD", "TLS_CLIENT_AUTH",
+            "OPTS",
+        ]
+        .map { "KAFKA_\($0)" } + ["KAFKA_TLS_TYPE", "KAFKA_TLS_TRUSTSTORE_FILE"])
 
     /// At its start the image copies the first directory over the second.
     private static let directories = ["/bitnami/kafka/config/", "/opt/bitnami/kafka/config/"]
@@ -37,7 +40,7 @@ enum BitnamiConventions {
         let certificate = mounted("kafka.keystore.\(ending)", as: keyStore)
         // Files for the other images often have a stray KAFKA_CFG_ variable.
         let isBitnamis = settings.variables.isForBitnami && !settings.variables.namesKeyStoreAsApache
-        guard isBitnamis || (certificate != nil && image.isPresent) else { return }
+        guard settings.own[OwnKey.tlsCertificate.rawValue] == nil, isBitnamis || (certificate != nil && image.isPresent) else { return }
         if ending == "pem", settings[keyStore] == nil { settings.suggest(mounted("kafka.keystore.key", as: OwnKey.tlsKey.rawValue)) }
         settings.suggest(certificate)
         settings.suggest(settings.variables.take("KAFKA_TLS_TRUSTSTORE_FILE", as: trustStore))
@@ -62,7 +65,8 @@ enum BitnamiConventions {
         guard !clients.isEmpty || file != nil else { return }
         let source = file.map(SettingSource.file) ?? .environment("KAFKA_CLIENT_USERS")
         if !clients.isEmpty {
-            settings.suggest(Setting(key: BrokerConfigs.saslEnabledMechanisms.name, value: "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", source: source))
+            settings.suggest(
+                Setting(key: BrokerConfigs.saslEnabledMechanisms.name, value: "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", source: source))
         }
         listeners = try settings.listeners()
         if listeners.clients.flatMap(listeners.mechanisms).contains(where: { $0.hasPrefix("SCRAM") }) {
@@ -84,7 +88,8 @@ enum BitnamiConventions {
         let (names, passwords) = (list(given) ?? ["user"], list(secrets) ?? [])
         guard names.count == passwords.count else {
             throw ConfigurationError(
-                setting, "\(namesVariable) has \(names.count) names, but \(passwordsVariable) has \(passwords.count): give each user a password")
+                setting,
+                "\(namesVariable) has \(names.count) names, but \(passwordsVariable) has \(passwords.count): give each user a password")
         }
         return zip(names, passwords).map { (name: $0, password: $1) }
     }

@@ -21,7 +21,8 @@ struct EarlierData {
         if let other = now[dataDir], other.wasIgnoredBefore, other.value != directory {
             guard try Self.owner(of: other.value) == nil else { return }
             drop(dataDir)
-            warnings.append("\(other.source): \(other.value) is not used, because this node's data is in \(directory); set data-dir to choose")
+            warnings.append(
+                "\(other.source): \(other.value) is not used, because this node's data is in \(directory); set data-dir to choose")
         }
         // In a cluster, another node's directory is a mistake that must stop the node.
         guard let id = now[nodeID], id.wasIgnoredBefore, id.value != "\(owner)", "\(owner)" == before[nodeID]?.value ?? "1",

@@ -9,7 +9,7 @@ struct ImageSettings {
     /// The SCRAM users to create in a new cluster.
     var firstUsers: [(name: String, password: String)] = []
     /// Martlet's own settings, by canonical key.
-    private let own: [String: Setting]
+    let own: [String: Setting]
     private var derived: [String: Setting] = [:]
     /// Whether the variables or a mounted file configure a Kafka broker.
     private var describesBroker: Bool
@@ -124,7 +124,9 @@ struct ImageSettings {
     /// Brokers that found each other through ZooKeeper would each form a cluster of their own.
     private func checkIsAlone() throws(ConfigurationError) {
         guard let zooKeeper = derived["zookeeper.connect"] else { return }
-        let keys = [BrokerConfigs.defaultReplicationFactor.name, "offsets.topic.replication.factor", "transaction.state.log.replication.factor"]
+        let keys = [
+            BrokerConfigs.defaultReplicationFactor.name, "offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+        ]
         guard let factor = keys.compactMap({ self[$0] }).first(where: { (Int($0.value) ?? 1) > 1 }) else { return }
         throw ConfigurationError(
             zooKeeper,
@@ -159,7 +161,8 @@ struct ImageSettings {
         }
         try BitnamiConventions.deriveTLS(&self)
         let secrets = image.path("/etc/kafka/secrets/")
-        for (name, key) in [("KEYSTORE", BrokerConfigs.sslKeystoreLocation.name), ("TRUSTSTORE", BrokerConfigs.sslTruststoreLocation.name)] {
+        for (name, key) in [("KEYSTORE", BrokerConfigs.sslKeystoreLocation.name), ("TRUSTSTORE", BrokerConfigs.sslTruststoreLocation.name)]
+        {
             guard let file = variables.take("KAFKA_SSL_\(name)_FILENAME") else { continue }
             derived[ListenerSettings.canonical(key)] = file.with(key, secrets + file.value)
         }
@@ -190,8 +193,11 @@ struct ImageSettings {
             ["PLAIN", "OAUTHBEARER"].filter(listeners.mechanisms(of: name).contains).map { (listener: name, mechanism: $0.lowercased()) }
         }.filter { self[ListenerSettings.key("\($0.mechanism).sasl.jaas.config", of: $0.listener)] == nil }
         guard !needs.isEmpty else { return }
-        let named = variables.take("KAFKA_OPTS")?.value.matches(of: #/-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/#).last
-        guard let path = named.map({ BitnamiConventions.locate(String($0.1), in: image) }) ?? BitnamiConventions.jaasFile(self) else { return }
+        let named = variables.take("KAFKA_OPTS")?.value.matches(of: #/-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/#)
+            .last
+        guard let path = named.map({ BitnamiConventions.locate(String($0.1), in: image) }) ?? BitnamiConventions.jaasFile(self) else {
+            return
+        }
         let file = try JaasFile(path)
         for (listener, mechanism) in needs {
             let key = ListenerSettings.key("\(mechanism).sasl.jaas.config", of: listener)

@@ -56,11 +56,13 @@ struct KafkaVariables {
 
     /// Names the variables that have no effect, but never their values.
     var warnings: [String] {
-        if describesBroker { return rest.isEmpty ? [] : ["variables without effect in Martlet: \(rest.keys.sorted().joined(separator: ", "))"] }
+        if describesBroker {
+            return rest.isEmpty ? [] : ["variables without effect in Martlet: \(rest.keys.sorted().joined(separator: ", "))"]
+        }
         guard !doubtful.isEmpty else { return [] }
         return [
             "variables that are ignored because they may be meant for a client: \(doubtful.joined(separator: ", ")); "
-                + "to apply them to this node, begin their names with KAFKA_CFG_ or MARTLET_SET_"
+                + "to apply them to this node, begin their names with MARTLET_SET_ instead"
         ]
     }
 
@@ -69,8 +71,10 @@ struct KafkaVariables {
     private static func isOfBroker(_ name: String, _ value: String) -> Bool {
         guard !name.hasPrefix(bitnamiPrefix) else { return true }
         if ["KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS"].contains(name) { return value.contains("://") }
-        return ["NODE_ID", "BROKER_ID", "PROCESS_ROLES", "CONTROLLER_QUORUM_VOTERS", "LISTENER_SECURITY_PROTOCOL_MAP", "ADVERTISED_HOST_NAME"]
-            .contains { name == prefix + $0 || name == "\(prefix)\($0)_COMMAND" }
+        return [
+            "NODE_ID", "BROKER_ID", "PROCESS_ROLES", "CONTROLLER_QUORUM_VOTERS", "LISTENER_SECURITY_PROTOCOL_MAP", "ADVERTISED_HOST_NAME",
+        ]
+        .contains { name == prefix + $0 || name == "\(prefix)\($0)_COMMAND" }
     }
 
     private mutating func follows(_ setting: Setting, named name: String) throws(ConfigurationError) -> Bool {
@@ -82,7 +86,8 @@ struct KafkaVariables {
             if definition != nil { doubtful.append(name) }
             return false
         }
-        if name.hasSuffix("_COMMAND") || setting.value.contains("_COMMAND}") {
+        let computed = [BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name, KafkaQuorum.voters].map { "\($0).command" }
+        if computed.contains(key) || setting.value.contains("_COMMAND}") {
             throw ConfigurationError(setting, "Martlet runs no shell commands to compute a setting: set the value itself")
         }
         // Applications use these two for the broker's address. Only images that also advertise a host name use them for the listener.
@@ -112,8 +117,12 @@ struct KafkaVariables {
     }
 
     private static func mayBeOfClient(_ key: String) -> Bool {
-        let ofBrokers = [BrokerConfigs.sslClientAuth.name, BrokerConfigs.sslPrincipalMappingRules.name, BrokerConfigs.saslEnabledMechanisms.name]
-        if ofBrokers.contains(key) || ["sasl.oauthbearer.expected.", "sasl.oauthbearer.jwks."].contains(where: key.hasPrefix) { return false }
+        let ofBrokers = [
+            BrokerConfigs.sslClientAuth.name, BrokerConfigs.sslPrincipalMappingRules.name, BrokerConfigs.saslEnabledMechanisms.name,
+        ]
+        if ofBrokers.contains(key) || ["sasl.oauthbearer.expected.", "sasl.oauthbearer.jwks."].contains(where: key.hasPrefix) {
+            return false
+        }
         return ["ssl.", "sasl.", "security.", "compression.", "socket."].contains(where: key.hasPrefix) || sharedWithClients.contains(key)
     }
 

@@ -63,6 +63,7 @@ struct DeclaredListeners {
     func mechanisms(of name: String) -> [String] {
         let key = BrokerConfigs.saslEnabledMechanisms
         guard usesSASL(name) else { return [] }
-        return (settings[ListenerSettings.key(key.name, of: name)] ?? settings[key.name]).map { ConfigKind.list($0.value) } ?? key.defaultValue
+        return (settings[ListenerSettings.key(key.name, of: name)] ?? settings[key.name]).map { ConfigKind.list($0.value) }
+            ?? key.defaultValue
     }
 }

@@ -38,6 +38,7 @@ enum KafkaQuorum {
         throw ConfigurationError(
             voters,
             "Kafka's nodes use \(declared.securityProtocol(of: protected)) between them (listener \(protected)), and Martlet's use mutual TLS: "
-                + "set tls.certificate, tls.key and tls.ca (scripts/certs creates them), or set peer-security=plaintext on a trusted network")
+                + "set tls.certificate, tls.key and tls.ca (scripts/certs creates them), or set peer-security=plaintext on a trusted network"
+        )
     }
 }

@@ -76,7 +76,9 @@ extension ListenerSettings {
         options.files.authoritiesPassword = setting(BrokerConfigs.sslTruststorePassword.name, of: listener)?.value
         // The content decides how a file is read: like Java, which opens a PKCS#12 store whose type is given as JKS.
         for key in [BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslTruststoreType.name] {
-            guard let type = setting(key, of: listener), !["PEM", "PKCS12", "JKS", "JCEKS"].contains(type.value.uppercased()) else { continue }
+            guard let type = setting(key, of: listener), !["PEM", "PKCS12", "JKS", "JCEKS"].contains(type.value.uppercased()) else {
+                continue
+            }
             throw ConfigurationError(type, allowed: "PEM or PKCS12")
         }
         options.policy = try policy(of: listener)
@@ -84,7 +86,8 @@ extension ListenerSettings {
             let asked = setting(BrokerConfigs.sslClientAuth.name, of: listener)
         {
             throw ConfigurationError(
-                asked, "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file or PKCS#12 store")
+                asked,
+                "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file or PKCS#12 store")
         }
         if let name = setting(OwnKey.tlsPrincipal.rawValue, of: listener) {
             guard let known = TLSOptions.ClientName(rawValue: name.value) else {

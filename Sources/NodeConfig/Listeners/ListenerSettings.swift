@@ -58,7 +58,8 @@ package struct ListenerSettings {
     /// Whether Kafka or Martlet has this per-listener setting.
     /// - Parameter key: without `listener.name.NAME.`.
     static func isKnown(_ key: String) -> Bool {
-        ofTLS.contains(canonical(key)) || ofLogin.contains(key) || idle.contains(key) || KafkaSecuritySettings.name(ofListenerKey: key) != nil
+        ofTLS.contains(canonical(key)) || ofLogin.contains(key) || idle.contains(key)
+            || KafkaSecuritySettings.name(ofListenerKey: key) != nil
     }
 
     /// Splits `listener.name.NAME.KEY` into NAME, in lower case, and KEY.
