@@ -80,7 +80,7 @@ import Testing
                 bytes[Int.random(in: 0..<(Bool.random(using: &random) ? 130 : bytes.count), using: &random)] = .random(
                     in: 0...255, using: &random)
                 do {
-                    let password = PKCS12Store.Password(text: files.storePassword, setting: "password")
+                    let password = PKCS12Store.Password(text: files.storePassword)
                     _ = try PKCS12Store(bytes, path: "store", password: password).identity(keyPassword: nil)
                 } catch {
                     rejected += 1

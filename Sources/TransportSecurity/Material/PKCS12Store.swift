@@ -5,10 +5,13 @@ import Environment
 ///
 /// `PKCS12_parse` is not enough: it returns only the first key, and does not say which certificates Java trusts.
 final class PKCS12Store {
-    /// A password, and the name of its setting for error messages.
+    /// A store's password.
     struct Password {
         var text: String?
-        var setting: String
+        var isOfTrustStore = false
+
+        /// For error messages.
+        var setting: String { "ssl.\(isOfTrustStore ? "truststore" : "keystore").password" }
     }
 
     /// A private key in PKCS#8, and its certificate followed by the issuers. All are in DER.

@@ -58,7 +58,7 @@ struct TLSMaterial: Sendable {
     static func identity(_ files: TLSFiles) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let (path, bytes) = (files.certificate, try read(files.certificate))
         guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files)) }
-        let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword, setting: "ssl.keystore.password")
+        let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword)
         let identity = try PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword)
         let chain = try certificates(inDER: identity.chain, path)
         do {
@@ -72,7 +72,7 @@ struct TLSMaterial: Sendable {
     static func authorities(_ path: String, password: String?) throws(TLSProblem) -> [NIOSSLCertificate] {
         let bytes = try read(path)
         guard PKCS12Store.isOne(bytes) else { return try certificates(inPEM: bytes, path) }
-        let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, setting: "ssl.truststore.password"))
+        let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, isOfTrustStore: true))
         return try certificates(inDER: store.trusted, path)
     }
 
