@@ -28,6 +28,8 @@ struct CommandTests {
         #expect(try bare.addresses(environment: ["MARTLET_BOOTSTRAP": "c:3"]).map(\.description) == ["c:3"])
         #expect(try bare.addresses(environment: [:]).map(\.description) == ["127.0.0.1:9092"])
         #expect(throws: (any Error).self) { _ = try ClusterOptions.parse(["--bootstrap", "nonsense"]) }
+        #expect(try ClusterOptions.parse(["--bootstrap-server", "c:3"]).addresses().map(\.description) == ["c:3"])
+        #expect(throws: (any Error).self) { _ = try ClusterOptions.parse(["--command-config", "client.properties"]) }
     }
 
     @Test func tlsIsSpokenWhereTheAddressOrAFlagSaysSo() throws {

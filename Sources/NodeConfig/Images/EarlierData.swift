@@ -17,7 +17,7 @@ struct EarlierData {
         let before = try SettingReader(places.map { $0.filter { !$0.wasIgnoredBefore } }).settings
         let (dataDir, nodeID, peers) = (OwnKey.dataDir.rawValue, BrokerConfigs.nodeID.name, OwnKey.peers.rawValue)
         let directory = before[dataDir]?.value ?? NodeDefaults.dataDirectory
-        guard let owner = try Self.owner(of: directory) else { return }
+        guard now["ephemeral"]?.value.lowercased() != "true", let owner = try Self.owner(of: directory) else { return }
         if let other = now[dataDir], other.wasIgnoredBefore, other.value != directory {
             guard try Self.owner(of: other.value) == nil else { return }
             drop(dataDir)

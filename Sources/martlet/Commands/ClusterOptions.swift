@@ -41,7 +41,18 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("How long to try before giving up.", valueName: "seconds"))
     var timeout: Double = 30
 
+    /// The name that Kafka's tools have for `--bootstrap`.
+    @Option(help: .private) var bootstrapServer: String?
+
+    /// An option of Kafka's tools, which is rejected with advice.
+    @Option(help: .private) var commandConfig: String?
+
     func validate() throws {
+        guard commandConfig == nil else {
+            throw ValidationError(
+                "--command-config is not supported: use --user, --password-file and --mechanism for SASL, "
+                    + "and SSL://HOST:PORT, --tls-ca and --tls-certificate for TLS")
+        }
         guard timeout > 0, timeout <= 86_400 else {
             throw ValidationError("--timeout \(timeout): expected more than 0 and at most 86400 seconds")
         }
@@ -55,7 +66,7 @@ struct ClusterOptions: ParsableArguments {
 
     private func nodes(_ environment: [String: String]) throws -> Bootstrap {
         let (text, source) =
-            if let bootstrap { (bootstrap, "--bootstrap") } else {
+            if let bootstrap = bootstrap ?? bootstrapServer { (bootstrap, "--bootstrap") } else {
                 (environment["MARTLET_BOOTSTRAP"] ?? NodeDefaults.clientAddress, "MARTLET_BOOTSTRAP")
             }
         guard let nodes = Bootstrap(text) else {
