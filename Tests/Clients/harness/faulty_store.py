@@ -94,7 +94,9 @@ class FaultyStore:
             status, content = self._answer(request, sent, fault)
         if self.unlisted and "list-type" in request.path:
             hidden = self.unlisted.encode()
-            content = re.sub(rb"<Contents>.*?</Contents>", lambda entry: b"" if hidden in entry[0].replace(b"%2F", b"/") else entry[0], content, flags=re.DOTALL)
+            content = re.sub(
+                rb"<Contents>.*?</Contents>", lambda entry: b"" if hidden in entry[0].replace(b"%2F", b"/") else entry[0], content, flags=re.DOTALL
+            )
         request.close_connection = fault in ("hangs up", "loses its answer", "breaks off")
         if fault in ("hangs up", "loses its answer"):
             return
