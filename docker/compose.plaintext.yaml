@@ -5,7 +5,7 @@
 # In a package, leave out --build: see compose.yaml.
 
 x-settings: &settings
-  MARTLET_SET_listener_security_protocol_map: HOST:PLAINTEXT,DOCKER:PLAINTEXT
+  MARTLET_SET_listener_security_protocol_map: HOST:PLAINTEXT,DOCKER:PLAINTEXT,BALANCED:PLAINTEXT
   MARTLET_BOOTSTRAP: localhost:9092
   MARTLET_PEER_SECURITY: plaintext
   MARTLET_TLS_CERTIFICATE: ""

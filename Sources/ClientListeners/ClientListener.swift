@@ -1,3 +1,4 @@
+package import Authorization
 package import Environment
 package import Gateway
 package import NIOCore
@@ -17,12 +18,17 @@ package final class ClientListener: Sendable {
         package var backlog: Int32 = 4096
         /// Nil for plaintext connections, which start with the anonymous principal.
         package var security: (any ConnectionSecurity)?
+        /// If set, only these addresses may connect, and each connection must begin with a PROXY protocol header.
+        package var trustedProxies: [HostRange]?
 
-        package init(name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil) {
+        package init(
+            name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil, trustedProxies: [HostRange]? = nil
+        ) {
             self.name = name
             self.host = host
             self.port = port
             self.security = security
+            self.trustedProxies = trustedProxies
         }
     }
 
@@ -44,10 +50,11 @@ package final class ClientListener: Sendable {
         _ configuration: Configuration, cores: EventLoopCores, environment: any NodeEnvironment, limits: ConnectionLimits,
         registry: ConnectionRegistry, connections: @escaping @Sendable (_ core: Int) -> CoreConnections
     ) async throws -> ClientListener {
-        let answerBytesMax = limits.answerBytesMax
-        let security = configuration.security
+        let acceptor = ConnectionAcceptor(
+            configuration: configuration, cores: cores, environment: environment, limits: limits, registry: registry,
+            connections: connections)
         // With TLS, keep the socket's buffer small. The rest of a response waits unencrypted in `PacedOutput`.
-        let socketBytesMax = security == nil ? max(1, answerBytesMax) : 4 * PacedOutput.pieceBytes
+        let socketBytesMax = configuration.security == nil ? max(1, limits.answerBytesMax) : 4 * PacedOutput.pieceBytes
         // A new connection costs about 150 us of core time. This pause leaves the cores at least as much time for other work.
         let rest = TimeAmount.microseconds(500 / Int64(cores.coreCount))
         let bootstrap = ServerBootstrap(group: cores.loops)
@@ -73,36 +80,7 @@ package final class ClientListener: Sendable {
                 .writeBufferWaterMark,
                 value: ChannelOptions.Types.WriteBufferWaterMark(low: max(1, socketBytesMax / 2), high: socketBytesMax)
             )
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let address = channel.remoteAddress?.ipAddress ?? "unknown"
-                    let admission = registry.admit(address, filesFull: try OpenFiles.shortage(for: channel))
-                    guard let core = cores.core(of: channel.eventLoop) else { violated("a connection must run on a core's event loop") }
-                    guard admission == .admitted else {
-                        connections(core).note(refused: admission)
-                        registry.note(rejected: admission, at: environment.clock.now)
-                        // Log the 1st, 2nd, 4th, 8th ... rejection: a client that keeps retrying must not fill the log.
-                        let refusals = registry.refusals
-                        if refusals & (refusals - 1) == 0 {
-                            environment.log(.warning, "client \(address) rejected: \(admission) (\(refusals) rejected so far)")
-                        }
-                        throw Refused()
-                    }
-                    channel.closeFuture.whenComplete { _ in registry.release(address) }
-                    func handler(_ principal: Principal) -> ConnectionHandler {
-                        ConnectionHandler(
-                            connections: connections(core), listener: configuration.name, principal: principal, clock: environment.clock,
-                            cores: cores)
-                    }
-                    guard let security else { return try channel.pipeline.syncOperations.addHandler(handler(.anonymous)) }
-                    var isSecured = false
-                    channel.closeFuture.assumeIsolated().whenComplete { _ in if !isSecured { connections(core).noteUnsecured() } }
-                    try security.secure(channel) { principal in
-                        isSecured = true
-                        try channel.pipeline.syncOperations.addHandlers([PacedOutput(bytesMax: answerBytesMax), handler(principal)])
-                    }
-                }
-            }
+            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try acceptor.accept(channel) } }
         do {
             let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
             return ClientListener(channel: channel)
@@ -117,14 +95,13 @@ package final class ClientListener: Sendable {
             try await channel.close()
         } catch ChannelError.alreadyClosed {}
     }
-
-    /// Thrown by the channel initializer to make NIO close a connection.
-    private struct Refused: Error {}
 }
 
 /// The security layer (TLS) between an accepted socket and its connection.
 package protocol ConnectionSecurity: Sendable {
     /// Adds its handlers, which read and write `ByteBuffer`s, to a newly accepted channel. Called on the channel's loop.
-    /// - Parameter secured: call it on the loop once the peer's identity is known. It appends the connection's handlers to the pipeline.
-    func secure(_ channel: any Channel, secured: @escaping (Principal) throws -> Void) throws
+    /// - Parameters:
+    ///   - client: the client's address. Behind a proxy it differs from the channel's.
+    ///   - secured: call it on the loop once the peer's identity is known. It appends the connection's handlers to the pipeline.
+    func secure(_ channel: any Channel, of client: SocketAddress?, secured: @escaping (Principal) throws -> Void) throws
 }

@@ -13,6 +13,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private static let countedBytesMin = 16 << 10
 
     private let connections: CoreConnections
+    private let remote: String
     private let listener: ListenerName
     private let principal: Principal
     private let clock: any Environment.Clock
@@ -20,8 +21,12 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     private var context: ChannelHandlerContext?
     private var connection: Connection?
 
-    init(connections: CoreConnections, listener: ListenerName, principal: Principal, clock: any Environment.Clock, cores: EventLoopCores) {
+    init(
+        connections: CoreConnections, remote: String, listener: ListenerName, principal: Principal, clock: any Environment.Clock,
+        cores: EventLoopCores
+    ) {
         self.connections = connections
+        self.remote = remote
         self.listener = listener
         self.principal = principal
         self.clock = clock
@@ -32,7 +37,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        if context.channel.isActive { open(context) }
+        if context.channel.isActive { open() }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -42,7 +47,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        if connection == nil { open(context) }
+        if connection == nil { open() }
         context.fireChannelActive()
     }
 
@@ -76,10 +81,8 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
         context.close(promise: nil)
     }
 
-    private func open(_ context: ChannelHandlerContext) {
-        let remote = context.remoteAddress
-        let name = remote.flatMap { address in address.ipAddress.map { "\($0):\(address.port ?? 0)" } } ?? "unknown"
-        connection = connections.open(remote: name, listener: listener, principal: principal, output: self, at: clock.now)
+    private func open() {
+        connection = connections.open(remote: remote, listener: listener, principal: principal, output: self, at: clock.now)
     }
 
     // MARK: ConnectionOutput

@@ -36,8 +36,8 @@ struct ClientTLS: ConnectionSecurity {
         return (made, TLSWatcher(contexts, environment: environment, lane: ThreadLane(name: "certificates")))
     }
 
-    func secure(_ channel: any Channel, secured: @escaping (Principal) throws -> Void) throws {
-        try acceptor.accept(channel) { certificate in try secured(try principal(certificate)) }
+    func secure(_ channel: any Channel, of client: SocketAddress?, secured: @escaping (Principal) throws -> Void) throws {
+        try acceptor.accept(channel, from: client) { certificate in try secured(try principal(certificate)) }
     }
 
     func principal(_ certificate: CertificateDetails?) throws(TLSProblem) -> Principal {

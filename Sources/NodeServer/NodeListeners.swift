@@ -13,7 +13,8 @@ import TransportSecurity
 final class NodeListeners: CustomStringConvertible {
     /// The advertised address of each listener.
     let addresses: [ClientAddress]
-    /// The addresses of the listeners without SASL. Other nodes have no password with which to probe the rest.
+    /// The addresses of the listeners without SASL. Other nodes have no password with which to probe the rest. A single-address
+    /// listener is left out too, because its address may lead to any node.
     let openAddresses: [ClientAddress]
     let description: String
     private let configurations: [ClientListener.Configuration]
@@ -40,19 +41,22 @@ final class NodeListeners: CustomStringConvertible {
             let speaksTLS = listener.security != .plaintext
             addresses.append(
                 ClientAddress(Endpoint(listener: listener.name, host: advertised.host, port: advertised.port), speaksTLS: speaksTLS))
-            let spoken = [speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "SASL"].compactMap(\.self)
+            let spoken: [String] = [
+                speaksTLS ? "TLS" : nil, listener.login == nil ? nil : "SASL", listener.trustedProxies == nil ? nil : "PROXY protocol",
+            ].compactMap(\.self)
             texts.append(
                 "\(listener.address)\(spoken.isEmpty ? "" : " (\(spoken.joined(separator: ", ")))")\(advertised == listener.address ? "" : " (advertised as \(advertised))")"
             )
         }
         self.addresses = addresses
-        openAddresses = zip(addresses, options.listeners).filter { $1.login == nil }.map(\.0)
+        let shared = BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() }
+        openAddresses = zip(addresses, options.listeners).filter { $1.login == nil && !shared.contains($1.name) }.map(\.0)
         description = texts.joined(separator: ", ")
         let securities = try ClientTLS.make(options.listeners, cores: cores, environment: environment, limits: limits)
         configurations = options.listeners.map { listener in
             ClientListener.Configuration(
                 name: ListenerName(listener.name), host: listener.address.host, port: Int(listener.address.port),
-                security: securities.byListener[listener.name])
+                security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies)
         }
         watcher = securities.watcher
         needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })

@@ -21,10 +21,19 @@ package struct Server {
     private let quietLogger: Logger
     private let logLevel: LogThreshold
     private let reported = MetricRegistry()
+    /// The ports that the system has chosen for addresses with port 0.
+    private let reservations: [PortReservation]
 
     /// Create only one per process, because it bootstraps swift-metrics.
-    package init(_ options: ServeOptions) {
+    package init(_ options: ServeOptions) throws {
         var options = options
+        var reservations: [PortReservation] = []
+        try options.assignPorts { host, key in
+            let reservation = try PortReservation(host: host, option: key.flagName)
+            reservations.append(reservation)
+            return reservation.port
+        }
+        self.reservations = reservations
         if !options.given.contains(where: { $0.key == LimitKeys.memory }) {
             options.node.limits.memory.bytesMax = max(Self.recordMemoryMin, ContainerLimits.current().memoryBytes / 4)
         }
@@ -46,7 +55,10 @@ package struct Server {
         MemoryTuning.apply()
         signal(SIGPIPE, SIG_IGN)
         let filesMax = OpenFiles.raiseLimit()
-        let disk = try PosixDisk(directory: options.dataDirectory)
+        defer { withExtendedLifetime(reservations) {} }
+        let disk = try openDisk()
+        // Only after the data directory is locked: a second start by mistake must not remove the running node's file.
+        let readyFile = try options.readyFile.map { try ReadyFile($0) }
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
         let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(
@@ -72,7 +84,9 @@ package struct Server {
         var configuration = options.node
         configuration.release = Release.version
         configuration.settings.merge(options.describedSettings) { own, _ in own }
-        configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / 2)
+        // An ephemeral node keeps all files of a partition open.
+        let filesPerPartition = options.isEphemeral ? 8 : 2
+        configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / filesPerPartition)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
@@ -109,7 +123,9 @@ package struct Server {
         await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()
-        logger.info("node \(configuration.id) serves clients on \(listeners), data in \(options.dataDirectory)")
+        let data = options.isEphemeral ? "ephemeral data that ends with this process" : "data in \(options.dataDirectory)"
+        logger.info("node \(configuration.id) serves clients on \(listeners), \(data)")
+        warnOfChangedAddresses(node)
         if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
         let probes = entry.mesh.map { _ in AddressCheck.serveProbes(on: node, certificate: options.peerTLS?.files) }
         if entry.mesh != nil {
@@ -117,7 +133,8 @@ package struct Server {
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }
-        await Signals.termination()
+        try await Signals.termination { try readyFile?.write(options, node) }
+        do { try readyFile?.remove() } catch { logger.warning("\(error)") }
         for task in [returning] + updates { task.cancel() }
         admin.stops()
         await console?.close()
@@ -137,6 +154,19 @@ package struct Server {
         try await cores.shutdown()
         try await store?.close()
         logger.info("stopped")
+    }
+
+    private func openDisk() throws -> any Disk {
+        if options.isEphemeral { return try EphemeralDisk(in: options.dataDirectory) }
+        return try PosixDisk(directory: options.dataDirectory)
+    }
+
+    /// Addresses that were set at run time outlast a restart, and override the node's own configuration.
+    private func warnOfChangedAddresses(_ node: Node) {
+        let (id, key) = (node.configuration.id, BrokerConfigs.advertisedListeners.name)
+        guard let value = node.gateway.metadata.current.brokerConfigs[id]?[key] else { return }
+        logger.warning(
+            "advertising \(value), which was set at run time: to undo that, run martlet cluster configure --node \(id) --delete \(key)")
     }
 
     /// Probes the object store at startup, so that a problem is logged before the first upload.

@@ -56,7 +56,7 @@ def test_nodes_that_are_down_or_tell_wrong_addresses_are_named(new_cluster):
     # An address that leads to another node; one that leads nowhere; a name that nobody knows.
     arguments = list(third.arguments)
     for advertised, words in {
-        first.address: "that address leads to node 1",
+        f"localhost:{first.port}": "that address leads to node 1",
         f"127.0.0.1:{free_ports(1)[0]}": "refuses connections",
         "martlet-3.invalid:9092": "the name martlet-3.invalid",
     }.items():

@@ -158,7 +158,8 @@ struct ConfigurationTests {
     }
 
     @Test func everySettingOfMartletsOwnIsAFlag() throws {
-        for key in OwnKey.allCases {
+        #expect(try Serve.parse(["--ephemeral"]).flags == [Setting(key: "ephemeral", value: "true", source: .flag("--ephemeral"))])
+        for key in OwnKey.allCases where key != .ephemeral {
             let flags = try Serve.parse([key.flagName, "x"]).flags
             #expect(flags == [Setting(key: key.rawValue, value: "x", source: .flag(key.flagName))])
         }

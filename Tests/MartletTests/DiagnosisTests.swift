@@ -160,6 +160,49 @@ struct DiagnosisTests {
         #expect(kinds(facts { $0.nodes[2] = other }) == [.advertisedWrongly])
     }
 
+    @Test func nodesBehindOneAddressOnAnOrdinaryListenerAreFoundWhicheverNodesRespond() {
+        let balancer = BrokerAddress(host: "balancer.example.com", port: 9092)
+        for picks in Int32(0)..<27 {
+            let facts = facts { facts in
+                for index in 0..<3 { facts.view?.brokers[index].address = balancer }
+                facts.nodes = [1: answer(picks % 3 + 1), 2: answer(picks / 3 % 3 + 1), 3: answer(picks / 9 + 1)]
+            }
+            let findings = Diagnosis(facts).findings
+            #expect(findings.map(\.kind) == [.sharedAddress])
+            #expect(findings.first?.advice.contains("single.address.listeners") == true)
+            // `martlet cluster status` uses the same survey.
+            #expect(facts.view.map { ClusterReport(facts.survey(of: $0)).problems.isEmpty } == false)
+        }
+    }
+
+    /// Three nodes behind a single-address listener, at whose address these visits arrived.
+    private func single(_ visits: [Visit]) -> DoctorFacts {
+        facts { facts in
+            facts.view?.brokers.removeLast(2)
+            facts.view?.brokers[0].id = NodeID.singleAddress.rawValue
+            facts.view?.controller = NodeID.singleAddress.rawValue
+            facts.bootstrapServers[0].visit = visits[0]
+            facts.nodes = [:]
+            facts.singleAddressVisits = visits
+        }
+    }
+
+    @Test func aSingleAddressListenerIsJudgedByTheNodesThatRespondBehindIt() {
+        func member(_ id: Int32, hears: [Int32]? = nil) -> Visit {
+            answer(id) { account in
+                account.nodeStates = [1: "active", 2: "active", 3: "active"]
+                account.hears = hears ?? account.hears
+            }
+        }
+        let all = Diagnosis(single([member(2), member(3), member(1)]))
+        #expect(all.isWell && all.note == nil && all.nodes.map(\.id) == [1, 2, 3] && all.nodes.allSatisfy { $0.answersInMs != nil })
+        let one = Diagnosis(single([member(2), member(2)]))
+        #expect(one.isWell && one.note?.contains("node 1, 3 were not checked") == true)
+        #expect(kinds(single([member(1, hears: [2]), member(2, hears: [1])])) == [.nodeDown])
+        #expect(kinds(single([member(1), .failed(.refused)])) == [.refused])
+        #expect(kinds(single([member(1), answer(2) { $0.clusterID = "d" }])) == [.otherCluster])
+    }
+
     @Test func anAddressOfTheNodesOwnMachineIsNoneForOthers() {
         let local = BrokerAddress(host: "localhost", port: 9092)
         #expect(kinds(facts { $0.view?.brokers[1].address = local }) == [.advertisedLocally])

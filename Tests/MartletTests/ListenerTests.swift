@@ -32,6 +32,21 @@ struct ListenerTests {
         #expect(options.listeners[2].security == .tls(expected))
     }
 
+    @Test func theProxyProtocolIsExpectedOnlyOnTheNamedListeners() throws {
+        let listen = "listen: PLAINTEXT://0.0.0.0:1,SSL://0.0.0.0:2\ntls.certificate: a\n"
+        let open = try options(listen + "proxy.protocol.listeners: ssl")
+        #expect(open.listeners.map { $0.trustedProxies?.count } == [nil, 1])
+        #expect(open.warnings.contains { $0.contains("can claim any address") })
+        let guarded = try options(listen + "proxy.protocol.listeners: SSL\nproxy.protocol.trusted.addresses: 10.0.0.0/8,10.1.1.1")
+        #expect(guarded.listeners.map { $0.trustedProxies?.count } == [nil, 2])
+        #expect(!guarded.warnings.contains { $0.contains("can claim any address") })
+        let wrong = [
+            "proxy.protocol.listeners: OTHER", "proxy.protocol.trusted.addresses: 10.0.0.1",
+            "proxy.protocol.listeners: SSL\nproxy.protocol.trusted.addresses: balancer.example.com",
+        ]
+        for settings in wrong { #expect(throws: ConfigurationError.self) { try options(listen + settings) } }
+    }
+
     @Test func oneHostIsAdvertisedForAllListenersEachWithItsPort() throws {
         let options = try options("listen: PLAINTEXT://:1,SSL://:2\nadvertised: here\ntls.certificate: a")
         #expect(options.listeners.map { $0.advertisedAddress(hostName: "never").address.description } == ["here:1", "here:2"])

@@ -28,19 +28,16 @@ package struct Diagnosis: Encodable, Equatable {
         judgeBootstrapServers(facts)
         if let view = facts.view {
             clusterID = view.clusterID
-            nodes = view.brokers.map { broker in
-                let answer = facts.nodes[broker.id]?.answer
-                return Node(
-                    id: broker.id, address: "\(broker.address)",
-                    answersInMs: answer.flatMap { Self.isIt(broker.id, $0, view) ? $0.account.tookMs : nil },
-                    certificateEndsOn: answer?.account.certificates.map(\.end).min()?.day)
-            }
-            for broker in view.brokers { judge(broker, view, facts) }
-            // A wrong advertised address may lead to another node. Ignore that node's response.
-            let accounts = facts.nodes.compactMapValues(\.answer).filter { Self.isIt($0.key, $0.value, view) }.mapValues(\.account)
             let survey = facts.survey(of: view)
+            let sharing = judgeSharedAddresses(view)
+            let accounts: [Int32: NodeAccount]
+            if view.isSingleAddress {
+                accounts = judgeSingleAddress(view.brokers[0].address, survey, facts)
+            } else {
+                accounts = judgeNodes(view, facts)
+            }
             note = survey.note
-            add(HealthVerdict(survey.facts), view, facts)
+            add(HealthVerdict(survey.facts), view, facts, sharing: sharing)
             judgeClocks(accounts)
             judgeCoordinator(facts)
             judgeTransactions(facts)
@@ -81,13 +78,30 @@ package struct Diagnosis: Encodable, Equatable {
 
     // MARK: The cluster
 
+    /// Lists the nodes, and judges each one's advertised address.
+    /// - Returns: what the nodes that responded there reported.
+    private mutating func judgeNodes(_ view: ClusterView, _ facts: DoctorFacts) -> [Int32: NodeAccount] {
+        nodes = view.brokers.map { broker in
+            let answer = facts.nodes[broker.id]?.answer
+            return Node(
+                id: broker.id, address: "\(broker.address)",
+                answersInMs: answer.flatMap { Self.isIt(broker.id, $0, view) ? $0.account.tookMs : nil },
+                certificateEndsOn: answer?.account.certificates.map(\.end).min()?.day)
+        }
+        for broker in view.brokers { judge(broker, view, facts) }
+        // A wrong advertised address may lead to another node. Ignore that node's response.
+        return facts.nodes.compactMapValues(\.answer).filter { Self.isIt($0.key, $0.value, view) }.mapValues(\.account)
+    }
+
     /// Adds the verdict's problems. Skips an unreachable node if a finding already gives the exact cause.
-    private mutating func add(_ verdict: HealthVerdict, _ view: ClusterView, _ facts: DoctorFacts) {
+    /// - Parameter sharing: the nodes that were reported for advertising one address.
+    private mutating func add(_ verdict: HealthVerdict, _ view: ClusterView, _ facts: DoctorFacts, sharing: Set<Int32>) {
         let explained = Set(findings.filter { $0.address != nil && $0.kind != .advertisedLocally }.compactMap(\.node))
         for problem in verdict.problems {
             let node = problem.node?.rawValue
             let isUnreachable = problem.kind == .nodeDown || problem.kind == .advertisedWrongly
             if isUnreachable, let node, explained.contains(node) { continue }
+            if problem.kind == .advertisedWrongly, let node, sharing.contains(node) { continue }
             let address = isUnreachable ? node.flatMap(view.broker)?.address : nil
             let advice = problem.kind == .noLeader ? Self.adviceForLostPartitions(facts) : nil
             add(Finding.Kind(problem.kind), node: node, address: address, problem.text, advice ?? problem.remedy)

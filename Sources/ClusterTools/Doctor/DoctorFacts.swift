@@ -17,6 +17,8 @@ package struct DoctorFacts: Sendable {
     var viewFailure: String?
     /// The visit to each node's advertised address, by node id.
     var nodes: [Int32: Visit] = [:]
+    /// On a single-address listener: the visits to its advertised address, which may each reach another node.
+    var singleAddressVisits: [Visit] = []
     /// Why no group coordinator was found; nil if one was.
     var coordinatorFailure: String?
     /// Set if the cluster waits for `martlet cluster recover`.
@@ -28,7 +30,8 @@ package struct DoctorFacts: Sendable {
 
     /// The part from which the health verdict is formed.
     func survey(of view: ClusterView) -> ClusterSurvey {
-        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: bootstrapServers.compactMap(\.visit.answer?.account))
+        let visits = bootstrapServers.map(\.visit) + singleAddressVisits
+        var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: visits.compactMap(\.answer?.account))
         survey.legacyStates = legacyStates
         for broker in view.brokers {
             guard let visit = nodes[broker.id] else { continue }

@@ -39,15 +39,20 @@ package struct Examination: Sendable {
         do throws(KafkaClientError) {
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
             facts.view = view
-            let visits = await visitAll(view.brokers.map { ($0.address, $0.id) })
-            facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
+            if view.isSingleAddress {
+                facts.singleAddressVisits = await visitNodes(behind: view.brokers[0].address)
+            } else {
+                let visits = await visitAll(view.brokers.map { ($0.address, $0.id) })
+                facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
+            }
             facts.legacyStates = await client.states(of: facts.survey(of: view).legacyNodes)
             facts.coordinatorFailure = await coordinatorFailure(client)
             // Older servers do not support ListTransactions.
             if facts.coordinatorFailure == nil, try await client.version(of: ListTransactionsRequest.self, at: .any) != nil {
                 // Skip unresponsive nodes: their transactions have moved to other coordinators.
                 let nodes = facts.nodes.filter { node, visit in visit.answer.map { Diagnosis.isIt(node, $0, view) } ?? false }
-                facts.openTransactions = try await client.openTransactions(on: nodes.keys.sorted())
+                let isReached = facts.singleAddressVisits.contains { $0.answer != nil }
+                facts.openTransactions = try await client.openTransactions(on: isReached ? view.brokers.map(\.id) : nodes.keys.sorted())
             }
         } catch {
             facts.viewFailure = "\(error)"
@@ -76,6 +81,22 @@ package struct Examination: Sendable {
             for await (index, visit) in group { visits[index] = visit }
             return visits.sorted { $0.key < $1.key }.map(\.value)
         }
+    }
+
+    /// A load balancer may pick nodes at random, or always the same one.
+    private static let visitsPerNodeMax = 8
+
+    /// Visits a single-address listener's address until all running nodes have responded, or a visit fails.
+    private func visitNodes(behind address: BrokerAddress) async -> [Visit] {
+        var visits: [Visit] = []
+        var (running, reached): (Set<Int32>, Set<Int32>) = ([], [])
+        repeat {
+            visits.append(await visit(address, expecting: nil))
+            guard let account = visits.last?.answer?.account, let node = account.node else { break }
+            reached.insert(node)
+            running.formUnion([node] + (account.hears ?? []))
+        } while reached != running && visits.count < Self.visitsPerNodeMax * running.count
+        return visits
     }
 
     package func visit(_ address: BrokerAddress, expecting node: Int32?) async -> Visit {

@@ -6,7 +6,7 @@ package struct Finding: Encodable, Equatable {
     package enum Kind: Equatable {
         case unknownHost, refused, silent, noRoute, otherProtocol, noKafka
         case certificateNotTrusted, certificateExpired, certificateForOthers, certificateEnds, certificateWanted, tlsFailed
-        case advertisedLocally, advertisedWrongly, otherCluster, nodeDown, nodeUnknown, nodesApart
+        case advertisedLocally, advertisedWrongly, sharedAddress, otherCluster, nodeDown, nodeUnknown, nodesApart
         case lostMajority
         case clockOff, oldServer, notCompacted, notArchived
         case noController, noLeader, underReplicated, noCoordinator, clusterUntold, longTransaction

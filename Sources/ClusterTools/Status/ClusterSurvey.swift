@@ -1,4 +1,5 @@
 import ClusterHealth
+import ClusterMetadata
 import Environment
 import KafkaClient
 
@@ -20,6 +21,13 @@ struct ClusterSurvey {
     /// `node.state` of the ``legacyNodes``, read from their settings.
     var legacyStates: [Int32: String] = [:]
 
+    /// The ids of the nodes that clients are sent to. A single-address listener lists none, so there they come from the nodes' reports.
+    var nodeIDs: [Int32] {
+        guard view.isSingleAddress else { return view.brokers.map(\.id) }
+        let own = bootstrapAccounts.filter { otherCluster(of: $0) == nil }
+        return Set(own.compactMap(\.node) + own.flatMap(\.nodeStates.keys)).sorted()
+    }
+
     /// What the node says about itself, at whichever address.
     func account(of node: Int32) -> NodeAccount? {
         if case .account(let account) = responses[node], contact(with: node) == .responds { return account }
@@ -28,7 +36,7 @@ struct ClusterSurvey {
 
     /// Of all nodes that responded, the controller's first: it has the newest metadata.
     var accounts: [NodeAccount] {
-        let nodes = view.brokers.map(\.id)
+        let nodes = nodeIDs
         return (nodes.filter { $0 == view.controller } + nodes.filter { $0 != view.controller }).compactMap(account)
     }
 
@@ -40,8 +48,14 @@ struct ClusterSurvey {
 
     /// What the verdict leaves out because a node responded without reporting on itself; nil if none did.
     var note: String? {
-        if accounts.allSatisfy({ $0.node != nil }) { return nil }
-        return "the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster"
+        let accounts = accounts
+        guard accounts.allSatisfy({ $0.node != nil }), !(view.isSingleAddress && accounts.isEmpty) else {
+            return "the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster"
+        }
+        let unseen = Set(accounts.flatMap { $0.hears ?? [] }).subtracting(accounts.compactMap(\.node)).sorted()
+        guard view.isSingleAddress, !unseen.isEmpty else { return nil }
+        return
+            "the own problems of node \(unseen.map { "\($0)" }.joined(separator: ", ")) were not checked: no connection to the address led there"
     }
 
     /// `node.state` of the nodes for which it is known.
@@ -56,7 +70,7 @@ struct ClusterSurvey {
         let states = self.states
         var facts = HealthFacts(now: now)
         // A node without the listener through which this client came is registered, but is not among the brokers.
-        facts.nodes = Set(view.brokers.map(\.id)).union(states.keys).sorted().map { id in
+        facts.nodes = Set(nodeIDs).union(states.keys).sorted().map { id in
             HealthFacts.Node(
                 NodeID(id), state: states[id].flatMap { .init(rawValue: $0) } ?? .active, contact: contact(with: id),
                 report: account(of: id).map(NodeReport.init))
@@ -92,19 +106,28 @@ struct ClusterSurvey {
         case .otherNode: return leads(to: "another node")
         case .account(let account):
             if let cluster = otherCluster(of: account) { return leads(to: "a node of another cluster, \(cluster)") }
-            if let id = account.node { return id == node ? .responds : leads(to: "node \(id)") }
-            // The server does not say which node it is, but it can be only one.
+            if let id = account.node, id != node { return leads(to: "node \(id)") }
+            // An address can belong to only one node, even if a load balancer happened to pick the expected node each time.
             for twin in view.brokers where twin.id < node && twin.address == address {
-                if case .account = responses[twin.id] { return leads(to: "the same server as the address of node \(twin.id)") }
+                guard case .account(let other) = responses[twin.id] else { continue }
+                if account.node == nil { return leads(to: "the same server as the address of node \(twin.id)") }
+                if other.node == twin.id {
+                    return leads(to: "node \(twin.id) too: for a load balancer, set \(BrokerConfigs.singleAddressListeners.name)")
+                }
             }
             return .responds
         }
     }
 
     /// The id of the account's cluster, if that is not the one surveyed.
-    private func otherCluster(of account: NodeAccount) -> String? {
+    func otherCluster(of account: NodeAccount) -> String? {
         view.clusterID == nil || account.clusterID == view.clusterID ? nil : account.clusterID
     }
+}
+
+extension ClusterView {
+    /// Whether this view comes from a single-address listener, which presents the whole cluster as one broker.
+    var isSingleAddress: Bool { brokers.count == 1 && brokers[0].id == NodeID.singleAddress.rawValue }
 }
 
 extension NodeReport {

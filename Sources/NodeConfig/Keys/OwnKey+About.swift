@@ -28,12 +28,13 @@ extension OwnKey {
             About(
                 "host:port", NodeDefaults.clientAddress,
                 allowed: "HOST:PORT, for instance 0.0.0.0:9092, or NAME://HOST:PORT for each of several listeners",
-                "The listeners for clients. If there are several, each needs a name. SSL://HOST:PORT uses TLS.")
+                "The listeners for clients. If there are several, each needs a name. SSL://HOST:PORT uses TLS. With port 0 the system chooses one."
+            )
         case .advertised:
             About(
                 "host[:port]", "the listener's address, or the machine's name if that is 0.0.0.0",
                 allowed: "HOST or HOST:PORT, for instance broker.example.com:9092, or NAME://HOST:PORT for each listener",
-                "The address that the node advertises to clients.")
+                "The address that the node advertises to clients. To change it on a running node, use martlet cluster configure.")
         case .adminListen:
             About(
                 "host:port", NodeDefaults.adminAddress, allowed: "HOST:PORT, for instance 127.0.0.1:9095, or SSL://HOST:PORT for TLS",
@@ -133,6 +134,14 @@ extension OwnKey {
             About(
                 "level", "the newest that this release supports", allowed: "a number, not below the cluster's current level",
                 "Keeps the cluster's feature level at or below this value, so that nodes can be downgraded to an older release.")
+        case .ephemeral:
+            About(
+                "boolean", "false", allowed: "true or false",
+                "For tests: keep the data in unnamed temporary files, which vanish when the node stops or is killed.")
+        case .readyFile:
+            About(
+                "file", nil, allowed: "the path of a file, or - for standard output",
+                "Where the node writes its addresses and ports, as one line of JSON, once it serves clients.")
         case .logLevel:
             About("level", "info", allowed: "debug, info, warning or error", "The lowest severity that is logged.")
         case .logFormat:

@@ -33,6 +33,8 @@ package enum OwnKey: String, CaseIterable {
     case queueFiler = "seaweedmq.filer"
     case cores
     case featureLevelMax = "feature-level-max"
+    case ephemeral
+    case readyFile = "ready-file"
     case logLevel = "log-level"
     case logFormat = "log-format"
 

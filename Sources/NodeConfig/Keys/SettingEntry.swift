@@ -34,9 +34,11 @@ extension SettingEntry {
     init(_ key: OwnKey) {
         let about = key.about
         self.init(
-            name: key.rawValue, alsoCalled: key.kafkaNames, type: [.cores, .featureLevelMax].contains(key) ? "int" : "string",
+            name: key.rawValue, alsoCalled: key.kafkaNames,
+            type: key == .ephemeral ? "boolean" : [.cores, .featureLevelMax].contains(key) ? "int" : "string",
             standard: about.standard,
-            allowed: about.allowed, changes: .atStart, meaning: about.documentation, environment: key.environmentName, flag: key.flagName)
+            allowed: about.allowed, changes: key == .advertised ? .live : .atStart, meaning: about.documentation,
+            environment: key.environmentName, flag: key.flagName)
     }
 
     init(limit name: String, _ place: LimitKeys.Place, meaning: String) {

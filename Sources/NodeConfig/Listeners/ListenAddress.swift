@@ -48,7 +48,7 @@ package struct ListenAddress: Hashable {
             // In Kafka, an empty host means all interfaces.
             if text.hasPrefix(":") { text = "0.0.0.0" + text }
         }
-        if let address = HostPort(text), address.port > 0 {
+        if let address = HostPort(text) {
             self.address = address
             return
         }

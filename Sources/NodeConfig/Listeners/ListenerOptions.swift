@@ -1,3 +1,4 @@
+package import Authorization
 import Environment
 package import Gateway
 package import TransportSecurity
@@ -24,6 +25,8 @@ package struct ListenerOptions {
     package var login: LoginRules?
     /// The source of the keys that verify OAUTHBEARER tokens; nil if that mechanism is not enabled.
     package var tokenKeys: TokenKeyOptions?
+    /// The addresses that may send a PROXY protocol header; nil if the listener expects none.
+    package var trustedProxies: [HostRange]?
 
     /// The address to advertise to clients. If none is configured, this is the bind address, or the host name for a wildcard bind address.
     ///

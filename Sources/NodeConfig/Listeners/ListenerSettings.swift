@@ -89,7 +89,7 @@ package struct ListenerSettings {
             if listeners.contains(where: { $0.name == name }) {
                 throw ConfigurationError(listen, "\(listen.key) has two listeners named \(name)")
             }
-            if let other = listeners.first(where: { $0.address == entry.address }) {
+            if entry.address.port != 0, let other = listeners.first(where: { $0.address == entry.address }) {
                 throw ConfigurationError(listen, "\(listen.key) has \(other.name) and \(name) both at \(entry.address)")
             }
             listeners.append(ListenerOptions(name: name, address: entry.address))

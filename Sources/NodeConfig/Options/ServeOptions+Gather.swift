@@ -28,6 +28,7 @@ extension ServeOptions {
         let (variables, unknown) = try EnvironmentSettings.read(environment)
         var options = try ServeOptions(places: [flags, variables, file ?? []])
         options.warnings += unknown.map(EnvironmentSettings.warning)
+        try options.placeEphemeralData(environment)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
         options.node.firstUsers = try FirstUser.read(options.given).map { [$0] } ?? []
         options.queue = try QueueOptions.read(options.given)

@@ -9,6 +9,10 @@ import Platform
 /// The validated, complete configuration of `martlet serve`.
 package struct ServeOptions {
     package var dataDirectory = NodeDefaults.dataDirectory
+    /// Whether the data ends with the process.
+    package var isEphemeral = false
+    /// Where to report the ports once the node serves clients; `-` for standard output.
+    package var readyFile: String?
     /// Where clients connect; at least one.
     package var listeners = [ListenerOptions.standard]
     package var admin = AdminOptions()
@@ -60,6 +64,7 @@ package struct ServeOptions {
         }
         var settings = ListenerSettings(effective)
         listeners = try settings.listeners()
+        warnings += try ProxySettings.apply(effective, to: &listeners)
         for listener in listeners { node.logins[ListenerName(listener.name)] = listener.login }
         node.authorization = try Authorizer.Settings.read(effective, warnings: &warnings)
         if let (listen, _) = try peerAddresses() {
@@ -125,6 +130,12 @@ package struct ServeOptions {
             node.features = known.lowerBound...level
             warnings.append(
                 "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
+        case .ephemeral:
+            guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            isEphemeral = isOn
+        case .readyFile:
+            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            readyFile = value
         case .logLevel:
             guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             logLevel = level

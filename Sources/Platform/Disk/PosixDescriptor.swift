@@ -17,6 +17,30 @@ final class PosixDescriptor: Sendable {
         PosixDescriptor(try openNumber(path, below: root, flags, operation: "open"))
     }
 
+    /// Creates a file that has no name, on the file system of a directory.
+    /// - Parameter path: names the file in errors.
+    static func openUnnamed(below root: Int32, for path: String) throws(DiskError) -> PosixDescriptor {
+        let unnamed: Int32 = 0o20000000 | O_DIRECTORY  // O_TMPFILE
+        let number = openat(root, ".", unnamed | O_RDWR | O_CLOEXEC, fileMode)
+        if number >= 0 { return PosixDescriptor(number) }
+        guard errno == EOPNOTSUPP || errno == EISDIR else { throw .last("open", path) }
+        // Not every file system has such files. There the file has a name for an instant.
+        let name = ".martlet-\(UInt64.random(in: .min ... .max))"
+        let file = try open(name, below: root, O_RDWR | O_CREAT | O_EXCL)
+        guard unlinkat(root, name, 0) == 0 else { throw .last("remove", name) }
+        return file
+    }
+
+    /// A size of the volume that holds this file.
+    func volumeBytes(_ blocks: KeyPath<statvfs, fsblkcnt_t>, of path: String) throws(DiskError) -> Int64 {
+        var figures = statvfs()
+        while fstatvfs(number, &figures) != 0 {
+            if errno != EINTR { throw .last("measure", path) }
+        }
+        let (bytes, overflow) = UInt64(figures[keyPath: blocks]).multipliedReportingOverflow(by: UInt64(figures.f_frsize))
+        return overflow ? .max : Int64(clamping: bytes)
+    }
+
     /// Returns the raw descriptor, for calls that take ownership of it.
     static func openNumber(_ path: String, below root: Int32, _ flags: Int32, operation: String) throws(DiskError) -> Int32 {
         while true {

@@ -4,14 +4,13 @@ import Glibc
 // Detects copy-on-write file systems, where overwriting a file needs new space.
 
 extension PosixDisk {
+    /// XFS overwrites in place, unless a reflink copy shares the blocks.
+    static let copyOnWriteFileSystems: Set<Substring> = ["btrfs", "zfs", "bcachefs", "f2fs", "nilfs2"]
+
     package func keepsSpace(ofFilesIn path: String) throws(DiskError) -> Bool {
         let directory = try PosixDescriptor.open(path, below: root.number, O_RDONLY | O_DIRECTORY)
-        switch try Self.fileSystem(of: directory) ?? "" {
-        case "btrfs": return Self.writesInPlace(directory)
-        case "zfs", "bcachefs", "f2fs", "nilfs2": return false
-        // XFS overwrites in place, unless a reflink copy shares the blocks.
-        default: return true
-        }
+        let fileSystem = try Self.fileSystem(of: directory) ?? ""
+        return fileSystem == "btrfs" ? Self.writesInPlace(directory) : !Self.copyOnWriteFileSystems.contains(fileSystem)
     }
 
     /// The type of the file system that holds an open directory; nil if the system does not report it.

@@ -81,7 +81,7 @@ package final class PosixDisk: Disk {
 
     /// The space available to an unprivileged process. It excludes the blocks reserved for root.
     package func freeBytes() throws(DiskError) -> Int64 {
-        let free = try bytes(\.f_bavail)
+        let free = try root.volumeBytes(\.f_bavail, of: directory)
         // Dirty pages cannot exceed the machine's memory, so they cannot fill a disk with more free space than that.
         guard countsLate, free < Self.memoryBytes else { return free }
         // A lower bound, because the dirty pages include writes to other disks.
@@ -90,24 +90,15 @@ package final class PosixDisk: Disk {
         let writeAll: UInt = 0x9408  // BTRFS_IOC_SYNC
         // If the sync fails, fall back to the lower bound.
         if ioctl(root.number, writeAll, Int32(0)) != 0 { return max(0, atLeast) }
-        return try bytes(\.f_bavail)
+        return try root.volumeBytes(\.f_bavail, of: directory)
     }
 
     /// Above this much free space, the lower bound is accurate enough.
     private static let plenty: Int64 = 256 << 20
 
-    package func totalBytes() throws(DiskError) -> Int64 { try bytes(\.f_blocks) }
+    package func totalBytes() throws(DiskError) -> Int64 { try root.volumeBytes(\.f_blocks, of: directory) }
 
     private static let memoryBytes = Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE)))
-
-    private func bytes(_ blocks: KeyPath<statvfs, fsblkcnt_t>) throws(DiskError) -> Int64 {
-        var figures = statvfs()
-        while fstatvfs(root.number, &figures) != 0 {
-            if errno != EINTR { throw .last("measure", directory) }
-        }
-        let (bytes, overflow) = UInt64(figures[keyPath: blocks]).multipliedReportingOverflow(by: UInt64(figures.f_frsize))
-        return overflow ? .max : Int64(clamping: bytes)
-    }
 
     private static func createDirectory(_ path: String, below root: Int32) throws(DiskError) {
         if path.isEmpty || mkdirat(root, path, PosixDescriptor.directoryMode) == 0 { return }

@@ -2,20 +2,23 @@ import CLinuxFiles
 package import Environment
 import Glibc
 
-/// An open file of a ``PosixDisk``. Positions are given with each call, so threads may share it.
+/// An open file of a ``PosixDisk`` or an ``EphemeralDisk``. Positions are given with each call, so threads may share it.
 package final class PosixFile: DiskFile {
     package let path: String
     private let file: PosixDescriptor
     /// Keeps the data directory locked while this file can still be written.
     private let lock: PosixDescriptor
+    /// False for a file that ends with the process, and so needs no sync.
+    private let isDurable: Bool
 
     /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
 
-    init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor) {
+    init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor, isDurable: Bool = true) {
         self.file = file
         self.path = path
         self.lock = lock
+        self.isDurable = isDurable
     }
 
     package var descriptor: Int32? { file.number }
@@ -53,14 +56,14 @@ package final class PosixFile: DiskFile {
     }
 
     package func sync() throws(DiskError) {
-        while fdatasync(file.number) != 0 {
+        while isDurable, fdatasync(file.number) != 0 {
             // An interrupted call has lost nothing; any other failure may have dropped the dirty pages.
             if errno != EINTR { throw DiskError(.syncFailed, operation: "sync", path: path) }
         }
     }
 
     package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
-        while sync_file_range(file.number, offset, Int64(count), martlet_write_and_wait) != 0 {
+        while isDurable, sync_file_range(file.number, offset, Int64(count), martlet_write_and_wait) != 0 {
             switch errno {
             case EINTR: continue
             // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.

@@ -23,6 +23,7 @@ struct Serve: AsyncParsableCommand {
               martlet serve --data-dir /var/lib/martlet --listen 0.0.0.0:9092 --advertised broker1.example.com
               martlet serve --node-id 1 --peers 1@10.0.0.1:9094,2@10.0.0.2:9094,3@10.0.0.3:9094 --listen 10.0.0.1:9092 \\
                 --tls-certificate node-1.pem --tls-key node-1.key --tls-ca ca.pem
+              martlet serve --ephemeral --listen 127.0.0.1:0 --ready-file -
               martlet serve --config /etc/martlet.yaml --set num.partitions=6
               martlet serve --listen PLAINTEXT://127.0.0.1:9092,SSL://0.0.0.0:9093 --tls-certificate node.pem --tls-key node.key
               MARTLET_LISTEN=0.0.0.0:9092 MARTLET_SET_num_partitions=6 martlet serve
@@ -65,6 +66,8 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
     @Option(help: .about(.cores)) var cores: String?
     @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
+    @Flag(help: ArgumentHelp(OwnKey.ephemeral.about.documentation)) var ephemeral = false
+    @Option(help: .about(.readyFile), completion: .file()) var readyFile: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
 
@@ -88,7 +91,7 @@ struct Serve: AsyncParsableCommand {
             (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
             (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption), (.archiveKMSKey, archiveKmsKey),
-            (.archiveProxy, archiveProxy),
+            (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }

@@ -66,8 +66,9 @@ def blob(data: bytes | None) -> bytes:
 class Wire:
     """One connection. Requests may be pipelined: `send` returns the correlation id, `receive` the next answer."""
 
-    def __init__(self, host: str, port: int, timeout: float = DEADLINE, security: ssl.SSLContext | None = None):
-        self.socket = socket.create_connection((host, port), timeout)
+    def __init__(self, host: str, port: int, timeout: float = DEADLINE, security: ssl.SSLContext | None = None, source: str | None = None):
+        """`source` is the loopback address to connect from."""
+        self.socket = socket.create_connection((host, port), timeout, (source, 0) if source else None)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if security:
             self.socket = security.wrap_socket(self.socket, server_hostname=host)

@@ -1,6 +1,7 @@
 """One run of the workload on a cluster of three nodes."""
 
 import time
+from collections.abc import Callable
 
 from adapters import Confluent, offsets
 from harness import jvm
@@ -28,23 +29,23 @@ WORKERS_PER_LIBRARY = 2
 class Workload:
     """`run` fills `history`. Call `close` afterwards, also after a failure."""
 
-    def __init__(self, cluster: Cluster, seed: int) -> None:
-        self.cluster, self.history = cluster, History()
+    def __init__(self, cluster: Cluster, seed: int, address: str | None = None, faults: list[Callable[[], None]] | None = None) -> None:
+        """`address` is where the clients bootstrap, if not from the nodes. `faults` replace those of each round."""
+        self.cluster, self.history, self.address, self.own_faults = cluster, History(), address or cluster.address, faults
         with Wire(cluster.host, cluster.port) as wire:
             for topic, count in PARTITIONS.items():
                 assert wire.create_topic(topic, count, COMPACTED if topic == STATE else {}, replicas=3) == 0
         self.machine = jvm.Machine("java")
         self.admin = Admin(self.machine, cluster.address)
         self.faults = Faults(cluster, self.admin, seed)
-        self.flow = Flow(cluster.address, INPUT, PARTITIONS[INPUT])
+        self.flow = Flow(self.address, INPUT, PARTITIONS[INPUT])
         names = [(library, f"{library}-{number}") for library in LIBRARIES for number in range(WORKERS_PER_LIBRARY)]
         self.workers = [Worker(name, self._client(library, name, batch=4), self.history, seed) for library, name in names]
         self.readers = [self._reader(library, f"{library} reader", OUTPUT) for library in LIBRARIES]
         self.began = time.monotonic()
 
     def _client(self, library: str, name: str, batch: int) -> Client:
-        address = self.cluster.address
-        return JavaClient(self.machine, address, name, batch) if library == "java" else LibrdkafkaClient(address, name, batch)
+        return JavaClient(self.machine, self.address, name, batch) if library == "java" else LibrdkafkaClient(self.address, name, batch)
 
     def _reader(self, library: str, name: str, topic: str) -> Reader:
         return Reader(name, self._client(library, name, batch=500), self.history, topic)
@@ -68,18 +69,18 @@ class Workload:
             self._say(f"{worker.name}: {counts}; {len(worker.abortable_errors)} errors in transactions {worker.abortable_errors[-2:]}")
 
     def _run_round(self) -> bool:
-        if not self._workers_commit():
+        if not self.workers_commit():
             return False
-        for fault in self.faults.round():
+        for fault in self.own_faults or self.faults.round():
             self._say(fault.__name__)
             fault()
             self.cluster.wait_whole()
-            if not self._workers_commit():
+            if not self.workers_commit():
                 return False
             self._scan_state(f"scan after {fault.__name__} at {time.monotonic() - self.began:.0f} s")
         return True
 
-    def _workers_commit(self) -> bool:
+    def workers_commit(self) -> bool:
         """Waits until each worker has committed again."""
         before, end = {worker: worker.done[Plan.COMMIT] for worker in self.workers}, time.monotonic() + DEADLINE
         while waiting := [worker for worker, count in before.items() if worker.done[Plan.COMMIT] == count]:

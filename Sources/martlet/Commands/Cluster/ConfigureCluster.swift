@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterMetadata
 import KafkaClient
 import NodeConfig
 
@@ -13,6 +14,7 @@ struct ConfigureCluster: AsyncParsableCommand {
               martlet cluster configure
               martlet cluster configure log.retention.ms=86400000 num.partitions=6
               martlet cluster configure --node 2 max.connections=5000
+              martlet cluster configure --node 1 advertised.listeners=PLAINTEXT://localhost:32768
               martlet cluster configure --delete log.retention.ms
             """)
 
@@ -43,10 +45,18 @@ struct ConfigureCluster: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try Self.requireDynamic(settings.map(\.key) + deleted)
+        let advertised = BrokerConfigs.advertisedListeners.name
+        let changes = (settings.map(\.change) + deleted.map { ConfigChange(key: $0, value: nil) }).map { change in
+            change.key == OwnKey.advertised.rawValue ? ConfigChange(key: advertised, value: change.value) : change
+        }
+        try Self.requireDynamic(changes.map(\.key))
         let whose = node.map { "node \($0)" } ?? "all nodes"
         try await cluster.withClient { client in
-            let changes = settings.map(\.change) + deleted.map { ConfigChange(key: $0, value: nil) }
+            if changes.contains(where: { $0.key == advertised }) {
+                // Neither the old address nor the new one may lead anywhere from here, so use only the bootstrap address.
+                try await client.alterNodeConfigs(node, changes, at: .any)
+                return try show(changes, of: whose)
+            }
             if !changes.isEmpty { try await client.alterNodeConfigs(node, changes, at: node.map { .node($0) } ?? .controller) }
             let lines: [Line]
             do throws(KafkaClientError) {
@@ -66,5 +76,10 @@ struct ConfigureCluster: AsyncParsableCommand {
                 Console.table(["SETTING", "VALUE"], lines.map { [$0.setting, $0.value ?? "(hidden)"] })
             }
         }
+    }
+
+    private func show(_ changes: [ConfigChange], of whose: String) throws {
+        if output == .json { return try Console.json(changes.map { Line(setting: $0.key, value: $0.value) }) }
+        for change in changes { Console.line("\(whose): \(change.key) is \(change.value ?? "reset to its startup value")") }
     }
 }

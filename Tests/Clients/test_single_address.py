@@ -1,0 +1,272 @@
+"""Real clients reach three nodes through one HAProxy port, with round-robin balancing and the PROXY protocol, while nodes are killed and paused."""
+
+import contextlib
+import pathlib
+import re
+import struct
+import subprocess
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from adapters.base import Client, ClientError
+from adapters.confluent import Confluent
+from adapters.goprogram import Sarama
+from adapters.java import Java
+from adapters.kafkapython import KafkaPython
+from harness import roundtrip
+from harness.balancer import CONFIGURATION, Balancer, add_listeners, haproxy
+from harness.batches import batch
+from harness.certificates import Certificates
+from harness.cluster import Cluster
+from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, Load, SaramaLoad
+from harness.logins import SCRAM_256, Login
+from harness.members import Group
+from harness.node import NODES, ROOT, Node
+from harness.records import Record, fresh
+from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
+from harness.waiting import DEADLINE, until
+from harness.wire import Wire
+from test_doctor import doctor, kinds
+from test_kill import verify, wait_for_progress
+from workload.checker import check, report
+from workload.run import NODE_SETTINGS, Workload
+
+pytestmark = pytest.mark.computes(seconds=60)
+
+TOPIC_AUTHORIZATION_FAILED = 29
+ALICE, MALLORY = Login(SCRAM_256, "alice", "secret"), Login(SCRAM_256, "mallory", "secret")
+
+CONFIG = {
+    **NODE_SETTINGS,
+    "listener.security.protocol.map": "LOGIN:SASL_SSL,MUTUAL:SSL,BALANCED:PLAINTEXT,SECURE:SASL_SSL",
+    "sasl.enabled.mechanisms": SCRAM_256,
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": True,
+    "group.initial.rebalance.delay.ms": 0,
+}
+
+
+@pytest.fixture(scope="module")
+def balancers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Balancer]]:
+    directory = tmp_path_factory.mktemp("single-address")
+    cluster = Cluster(directory, 3, CONFIG, Certificates(directory / "tls"))
+    made = [Balancer(cluster, "BALANCED"), Balancer(cluster, "SECURE")]
+    add_listeners(cluster, made)
+    try:
+        cluster.start()
+        for each in made:
+            each.start()
+        yield made
+    finally:
+        for each in made:
+            each.end()
+        cluster.end()
+
+
+@pytest.fixture
+def balancer(request: pytest.FixtureRequest, balancers: list[Balancer]) -> Balancer:
+    """The plaintext one."""
+    request.node.stash[NODES] = balancers[0].cluster.nodes
+    return balancers[0]
+
+
+def create_topic(cluster: Cluster, prefix: str, partitions: int = 3) -> str:
+    """Returns when every node has the topic, and therefore all earlier changes to the metadata."""
+    topic = fresh(prefix)
+    with Wire(cluster.host, cluster.port) as wire:
+        assert wire.create_topic(topic, partitions, replicas=3) == 0
+    for node in cluster.nodes:
+        cluster.leader(topic, 0, told_by=node)
+    cluster.wait_whole()
+    return topic
+
+
+def test_doctor_examines_every_node_through_the_one_address(balancer: Balancer) -> None:
+    found = until("doctor finds nothing", lambda: (each := doctor(balancer.address))["isWell"] and each["isComplete"] and each)
+    assert [(node["id"], node["address"], "answersInMs" in node) for node in found["nodes"]] == [(n, balancer.address, True) for n in (1, 2, 3)]
+
+
+@pytest.mark.parametrize("library", [Java, Confluent, KafkaPython, Sarama], ids=lambda each: each.name)
+def test_admin_calls_work(balancer: Balancer, library: type[Client]) -> None:
+    """Each call has new connections, so it may reach a node that has not applied the previous change yet."""
+    client, topic = library(balancer.address), fresh("admin")
+    client.create_topic(topic, 3, {"retention.ms": "123456789"})
+    for node in balancer.cluster.nodes:
+        balancer.cluster.leader(topic, 2, told_by=node)
+    assert client.describe_cluster() == [balancer.address]
+    assert client.describe_configs(topic)["retention.ms"] == "123456789"
+    for partition in range(3):
+        assert client.produce(topic, partition, [Record(b"a"), Record(b"b")]) == [(partition, 0), (partition, 1)]
+        client.delete_records(topic, partition, 1)
+        assert client.watermarks(topic, partition) == (1, 2)
+    client.create_partitions(topic, 4)
+    until("the topic has grown", lambda: client.describe_topic(topic) == [0, 1, 2, 3])
+    client.delete_topic(topic)
+    until("the topic is gone", lambda: topic not in client.topics())
+
+
+def test_tls_sasl_and_acls_apply_to_the_clients_own_principal(balancer: Balancer, balancers: list[Balancer]) -> None:
+    cluster, address = balancer.cluster, balancers[1].address
+    node, certificates = cluster.nodes[0], cluster.certificates
+    for login in (ALICE, MALLORY):
+        node.martlet("users", "set", login.user, password=f"{login.password}\n")
+    node.martlet("acls", "add", "alice", "--allow", "all", "--topic", "private-", "--prefixed")
+
+    def java(login: Login) -> dict[str, str]:
+        return java_settings(certificates, None) | login.java | {"security.protocol": "SASL_SSL"}
+
+    confluent = librdkafka(certificates, None) | ALICE.librdkafka | {"security.protocol": "SASL_SSL", "bootstrap.servers": address}
+    python = kafka_python_settings(certificates, None) | ALICE.python | {"security_protocol": "SASL_SSL", "bootstrap_servers": address}
+    sarama = ["-brokers", address, *sarama_flags(certificates, None), "-mechanism", ALICE.mechanism, "-user", ALICE.user, "-password", ALICE.password]
+    topics = [fresh("private-") for _ in range(4)]
+    creator = Java(address)
+    creator.settings = java(ALICE)
+    create_topic(cluster, "after-the-acls", 1)
+    for topic in topics:
+        creator.create_topic(topic, 1)
+    create_topic(cluster, "after-the-topics", 1)
+    assert roundtrip.java(Java, java(ALICE), address, topics[0], b"java") == b"java"
+    assert roundtrip.confluent(confluent, topics[1], b"librdkafka") == b"librdkafka"
+    assert roundtrip.kafka_python(python, topics[2], b"kafka-python") == b"kafka-python"
+    assert roundtrip.sarama(sarama, topics[3], b"sarama") == b"sarama"
+
+    intruder = Java(address)
+    intruder.settings = java(MALLORY)
+    [denial] = intruder.produce(topics[0], 0, [Record(b"denied")])
+    assert isinstance(denial, ClientError) and denial.code == TOPIC_AUTHORIZATION_FAILED
+    assert creator.watermarks(topics[0], 0) == (0, 1)
+
+
+def test_acls_apply_to_the_address_in_the_proxy_header_on_every_node(balancer: Balancer) -> None:
+    """HAProxy itself connects from 127.0.0.1. Of three connections in a row, two reach a node that must forward."""
+    cluster, topic = balancer.cluster, create_topic(balancer.cluster, "by-address", 1)
+    node = cluster.nodes[0]
+    node.martlet("acls", "add", "*", "--allow", "describe", "--topic", topic)
+    node.martlet("acls", "add", "*", "--allow", "write", "--topic", topic, "--host", "127.0.0.7")
+    create_topic(cluster, "after-the-acls", 1)
+    for source, expected in {"127.0.0.7": 0, "127.0.0.8": TOPIC_AUTHORIZATION_FAILED, "127.0.0.1": TOPIC_AUTHORIZATION_FAILED}.items():
+        for _ in range(3):
+            with Wire(balancer.host, balancer.port, source=source) as wire:
+                assert wire.produce(topic, 0, batch([b"x"]))[0] == expected, source
+
+
+def test_a_quota_is_charged_once(balancer: Balancer) -> None:
+    """The throttle time follows from the bytes alone: each client id sends one request."""
+    cluster, clients = balancer.cluster, [fresh("limited") for _ in range(4)]
+    for client in clients:
+        cluster.nodes[0].martlet("quotas", "set", "--client-id", client, "producer_byte_rate=10000")
+    topic = create_topic(cluster, "quota", 1)
+
+    def throttle_ms(target: Node | Balancer, client: str) -> int:
+        with Wire(target.host, target.port) as wire:
+            wire.frame(wire.header(0, 7, client) + wire.produce_body(topic, 0, batch([bytes(150_000)])))
+            _, response = wire.receive()
+            assert wire.produce_answer(response)[0] == 0
+            return struct.unpack(">i", response.data[-4:])[0]
+
+    direct = throttle_ms(cluster.leader(topic, 0), clients[0])
+    assert direct > 0
+    assert [throttle_ms(balancer, client) for client in clients[1:]] == [pytest.approx(direct, rel=0.1)] * 3
+
+
+class IdempotentSaramaLoad(SaramaLoad):
+    exactly_once = True
+
+    def command(self) -> list[str]:
+        return [*super().command(), "-idempotent"]
+
+
+PIPELINES: list[tuple[type[Load], int, str, dict[str, str]]] = [
+    (JavaLoad, 3, "confluent", {"protocol": "consumer"}),
+    (ConfluentLoad, 3, "java", {"protocol": "consumer"}),
+    (KafkaPythonLoad, 3, "sarama", {}),
+    (IdempotentSaramaLoad, 1, "kafka-python", {}),
+]
+"""An idempotent producer, its topic's partitions, and the library and options of the group that consumes the topic."""
+
+
+def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paused(balancer: Balancer) -> None:
+    """Beside the pipelines, the workload's Java and librdkafka clients consume in classic groups and produce in transactions."""
+    cluster = balancer.cluster
+    loads: list[Load] = []
+    groups: list[Group] = []
+
+    def everybody_continues() -> None:
+        consumed = [len(group.consumed()) for group in groups]
+        wait_for_progress(loads)
+        for group, count in zip(groups, consumed):
+            group.wait_for("consuming", lambda: len(group.consumed()) > count)  # noqa: B023
+        assert workload.workers_commit(), workload.history.fatal_errors + workload.history.stuck_workers
+
+    def outage(node: Node, begin: Callable[[Node], object], end: Callable[[Node], object]) -> Callable[[], None]:
+        def node_is_away() -> None:
+            begin(node)
+            try:
+                until("HAProxy avoids the node", lambda: not balancer.uses(node))
+                everybody_continues()
+            finally:
+                end(node)
+            until("HAProxy uses the node again", lambda: balancer.uses(node))
+
+        return node_is_away
+
+    first, second, third = cluster.nodes
+    faults = [outage(first, Node.kill, Node.start), outage(second, cluster.pause, cluster.resume), outage(third, Node.kill, Node.start)]
+    with contextlib.ExitStack() as stack:
+        for kind, partitions, library, options in PIPELINES:
+            groups.append(stack.enter_context(Group(balancer, library, partitions, commit="batch", **options)))
+            loads.append(kind(kind.__name__, balancer.address, groups[-1].topic, partitions))
+        workload = stack.enter_context(contextlib.closing(Workload(cluster, seed=1, address=balancer.address, faults=faults)))
+        create_topic(cluster, "after-the-topics", 1)
+        for group, load in zip(groups, loads):
+            group.working(1)
+            load.rate = 30
+            load.start()
+        workload.run(0)
+        if anomalies := check(workload.history):
+            pytest.fail(report(anomalies))
+        for group, load in zip(groups, loads):
+            load.finish(DEADLINE)
+            assert not load.errors, load.errors[:5]
+            assert len(load.acknowledged) == load.sent == len(verify(balancer, load, {})), load.name
+            ends = {partition: offset + 1 for partition, offset in sorted(load.acknowledged.values())}
+            group.wait_for("all consumed", lambda: group.all_consumed(ends))  # noqa: B023
+            for partition, end in ends.items():
+                assert [offset for at, offset in group.consumed() if at == partition] == list(range(end)), f"{group.name}, partition {partition}"
+    for node in cluster.nodes:
+        node.check_alive()
+
+
+def test_doctor_names_this_mode_when_an_ordinary_listener_is_behind_one_address(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"listener.security.protocol.map": "BALANCED:PLAINTEXT"}, start=False)
+    balancer = Balancer(cluster, "BALANCED")
+    add_listeners(cluster, [balancer], single_address=False)
+    cluster.start()
+    try:
+        balancer.start()
+        for _ in range(6):
+            found = doctor(balancer.address)
+            assert kinds(found)[0] == ("sharedAddress", None), found
+            assert f"nodes 1, 2, 3 advertise the same address, {balancer.address}" in found["findings"][0]["what"]
+            assert "single.address.listeners" in found["findings"][0]["advice"]
+    finally:
+        balancer.end()
+
+
+def test_the_compose_profile_matches_the_balancers_configuration(tmp_path: pathlib.Path) -> None:
+    compose, configuration = (ROOT / "docker/compose.yaml").read_text(), CONFIGURATION.read_text()
+    service = compose.partition("\n  haproxy:\n")[2].partition("\n\n")[0]
+    assert "profiles: [haproxy]" in service and '"./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"' in service
+    [bound] = re.findall(r"BALANCER_BIND-:(\d+)", configuration)
+    [published] = re.findall(rf'ports: \["\$\{{MARTLET_BIND:-127.0.0.1\}}:(\S+):{bound}"\]', service)
+    assert compose.count(f",BALANCED://${{MARTLET_HOST:-127.0.0.1}}:{published}\n") == 3
+    [listening], [admin] = re.findall(r"BALANCED://0.0.0.0:(\d+)", compose), re.findall(r"MARTLET_ADMIN_LISTEN: 0.0.0.0:(\d+)", compose)
+    servers = re.findall(r'NODE_\d-(\S+)\}" port "\$\{ADMIN_PORT_\d-(\d+)', configuration)
+    assert servers == [(f"martlet-{number}:{listening}", admin) for number in (1, 2, 3)]
+    for setting in ("single_address_listeners", "proxy_protocol_listeners"):
+        assert f"MARTLET_SET_{setting}: BALANCED\n" in compose
+    assert "BALANCED:SSL" in compose and "BALANCED:PLAINTEXT" in (ROOT / "docker/compose.plaintext.yaml").read_text()
+    # The defaults parse too. The nodes' names are replaced, because HAProxy would look them up.
+    (tmp_path / "haproxy.cfg").write_text(re.sub(r"-martlet-\d:", "-127.0.0.1:", configuration))
+    subprocess.run([haproxy(), "-c", "-dW", "-f", tmp_path / "haproxy.cfg"], check=True, env={}, timeout=DEADLINE)
