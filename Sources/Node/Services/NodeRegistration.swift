@@ -16,6 +16,9 @@ final class NodeRegistration: CoreService {
     private let context: CoreContext
     private let heartbeats: PeerHeartbeats
     private var state = State.idle
+    /// The addresses that are set for this node at run time, and whether they have changed since the last check.
+    private var advertised: String?
+    private var hasNewAddresses = false
 
     init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
         self.context = context
@@ -23,8 +26,18 @@ final class NodeRegistration: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        if heartbeats.didBeat, state != .requested { registerIfNeeded() }
+        guard heartbeats.didBeat || hasNewAddresses, state != .requested else { return nil }
+        hasNewAddresses = false
+        registerIfNeeded()
         return nil
+    }
+
+    /// A node without peers has no heartbeats, so it must notice by itself that its addresses were reset.
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        let value = image.brokerConfigs[context.nodeID]?[BrokerConfigs.advertisedListeners.name]
+        guard value != advertised else { return }
+        (advertised, hasNewAddresses) = (value, true)
+        context.wake()
     }
 
     private func registerIfNeeded() {
