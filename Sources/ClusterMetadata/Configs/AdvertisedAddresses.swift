@@ -76,7 +76,7 @@ extension NodeRecord {
 
 extension MetadataDecision {
     /// Adds the registrations that follow from changed settings, so that clients get a new address as soon as the change is confirmed.
-    /// An address that is deleted returns to its startup value with the node's next heartbeat, because only the node knows that value.
+    /// An address that is deleted returns to its startup value a moment later, because only the node knows that value.
     func registeringAdvertisedAddresses(in image: MetadataImage) -> MetadataDecision {
         var decision = self
         var after = image
