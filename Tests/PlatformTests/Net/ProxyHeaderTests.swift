@@ -60,16 +60,20 @@ struct ProxyHeaderTests {
         }
     }
 
-    @Test(arguments: [
+    /// Not test arguments, which would be printed with their control characters.
+    private static let malformedLines: [String] = [
         "PROXY TCP4 192.0.2.07 127.0.0.1 1 2\r\n", "PROXY TCP4 192.0.2.256 127.0.0.1 1 2\r\n", "PROXY TCP4 192.0.2.7\0x 127.0.0.1 1 2\r\n",
         "PROXY TCP4 ::1 ::1 1 2\r\n", "PROXY TCP6 192.0.2.7 127.0.0.1 1 2\r\n", "PROXY TCP4 192.0.2.7 host 1 2\r\n",
         "PROXY TCP4 192.0.2.7 127.0.0.1 01 2\r\n", "PROXY TCP4 192.0.2.7 127.0.0.1 +1 2\r\n", "PROXY TCP4 192.0.2.7 127.0.0.1 1 65536\r\n",
         "PROXY TCP4  192.0.2.7 127.0.0.1 1 2\r\n", "PROXY TCP4 192.0.2.7 127.0.0.1 1 2 \r\n", "PROXY TCP4 192.0.2.7 127.0.0.1 1 2\n\r\n",
         "PROXY UDP4 192.0.2.7 127.0.0.1 1 2\r\n", "PROXY \r\n", "PROXY\r\n", "proxy UNKNOWN\r\n", "\0\0\0\u{0A}", "\r\n\r\nGET",
         "PROXY UNKNOWN \(String(repeating: "x", count: 92))\r\n",
-    ])
-    func aMalformedLineIsRejected(line: String) {
-        #expect(throws: ProxyHeader.Problem.self) { try read(Array(line.utf8)) }
+    ]
+
+    @Test func aMalformedLineIsRejected() {
+        for line in Self.malformedLines {
+            #expect(throws: ProxyHeader.Problem.self, "\(line.debugDescription)") { try read(Array(line.utf8)) }
+        }
     }
 
     @Test func aMalformedBinaryHeaderIsRejected() {
