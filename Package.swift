@@ -188,7 +188,7 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",

@@ -1,8 +1,10 @@
 """How long consumers wait for their partitions on three nodes, as the Java client and librdkafka see it.
 
-usage: measure_rebalances.py [--protocol consumer|classic] [--rounds N] [LIBRARY...]
+usage: measure_rebalances.py [--protocol consumer|classic] [--rounds N] [--part changes|kills|failovers]... [--idle SECONDS]
+                             [--poll-ms MS] [--set NAME=VALUE]... [LIBRARY...]
 
 Prints one JSON line for each library and event, with times in seconds. Nodes and clients have their default timeouts.
+Java runs its rebalance callbacks only at the start of a poll, so its times depend on --poll-ms.
 """
 
 import argparse
@@ -16,6 +18,8 @@ import time
 from harness.cluster import Cluster
 from harness.members import Group, MemberProcess
 
+PARTS = ["changes", "kills", "failovers"]
+
 
 def report(library: str, event: str, times: list[float], **more: int) -> None:
     ordered = sorted(times)
@@ -23,12 +27,12 @@ def report(library: str, event: str, times: list[float], **more: int) -> None:
     print(json.dumps({"library": library, "event": event, "samples": len(times), **{k: round(v, 3) for k, v in figures.items()}, **more}), flush=True)
 
 
-def idle() -> None:
-    """Lets the next event fall anywhere in the members' heartbeat interval."""
-    time.sleep(random.uniform(1, 6))
+def idle(seconds: float) -> None:
+    """Lets the next event fall anywhere in a heartbeat interval of up to this length."""
+    time.sleep(random.uniform(seconds / 5, seconds / 5 + seconds))
 
 
-def measure_changes(group: Group, rounds: int) -> None:
+def measure_changes(group: Group, rounds: int, pause: float) -> None:
     """From a member's call of subscribe or close until the last member has its partitions."""
     members = group.working(1)
     joins, leaves = [], []
@@ -36,11 +40,11 @@ def measure_changes(group: Group, rounds: int) -> None:
         for _ in range(2):
             members.append(newcomer := group.member())
             newcomer.wait("ready")
-            idle()
+            idle(pause)
             newcomer.tell("join")
             joins.append(group.wait_shared(members) - newcomer.wait("joining")["t"])
         for _ in range(2):
-            idle()
+            idle(pause)
             (leaver := members.pop(0)).leave()
             leaves.append(group.wait_shared(members) - leaver.wait("leaving")["t"])
     group.check_ownership()
@@ -48,14 +52,14 @@ def measure_changes(group: Group, rounds: int) -> None:
     report(group.library, "a member leaves", leaves)
 
 
-def measure_kills(group: Group, rounds: int) -> None:
+def measure_kills(group: Group, rounds: int, pause: float) -> None:
     members, times = group.working(1), []
     for _ in range(rounds):
         victim = group.member(alone=True)
         victim.wait("ready")
         victim.tell("join")
         group.wait_shared([*members, victim])
-        idle()
+        idle(pause)
         victim.kill()
         times.append(group.wait_shared(members) - victim.killed_at)
     report(group.library, "a killed member is replaced", times)
@@ -67,11 +71,11 @@ def longest_pause(member: MemberProcess, since: float) -> float:
     return max(later - earlier for earlier, later in zip(times, times[1:]))
 
 
-def measure_failovers(cluster: Cluster, group: Group, rounds: int) -> None:
+def measure_failovers(cluster: Cluster, group: Group, rounds: int, pause: float) -> None:
     members, pauses = group.working(2), []
     began = time.time()
     for _ in range(rounds):
-        idle()
+        idle(pause)
         victim = cluster.coordinator(group.name)
         killed_at = time.time()
         victim.kill()
@@ -88,18 +92,25 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--protocol", choices=["consumer", "classic"], default="consumer")
     parser.add_argument("--rounds", type=int, default=10)
+    parser.add_argument("--part", choices=PARTS, action="append", help="measure only this part (default: all)")
+    parser.add_argument("--idle", type=float, default=5, help="the longest heartbeat interval that the pauses between events must cover")
+    parser.add_argument("--poll-ms", type=int, default=100, help="the timeout of a Java member's polls")
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the nodes")
     parser.add_argument("libraries", nargs="*", default=["java", "confluent"])
     arguments = parser.parse_args()
+    parts = arguments.part or PARTS
     with tempfile.TemporaryDirectory() as directory:
-        cluster = Cluster(pathlib.Path(directory))
+        cluster = Cluster(pathlib.Path(directory), config=dict(setting.split("=", 1) for setting in arguments.set))
         try:
             cluster.start()
             for library in arguments.libraries:
-                for measure in (measure_changes, measure_kills):
-                    with Group(cluster, library, protocol=arguments.protocol) as group:
-                        measure(group, arguments.rounds)
-                with Group(cluster, library, protocol=arguments.protocol, commit="count") as group:
-                    measure_failovers(cluster, group, arguments.rounds)
+                for part, measure in (("changes", measure_changes), ("kills", measure_kills)):
+                    if part in parts:
+                        with Group(cluster, library, protocol=arguments.protocol, poll_ms=arguments.poll_ms) as group:
+                            measure(group, arguments.rounds, arguments.idle)
+                if "failovers" in parts:
+                    with Group(cluster, library, protocol=arguments.protocol, commit="count") as group:
+                        measure_failovers(cluster, group, arguments.rounds, arguments.idle)
         finally:
             cluster.end()
 

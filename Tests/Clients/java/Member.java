@@ -23,6 +23,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 /**
  * A group member: its options, commands and events are those of Tests/Clients/members/base.py. Beside them, `commit` may be `auto`: the library
  * commits by itself, as it does by default; and `pattern` is a regular expression to subscribe to: partitions are then told as TOPIC/NUMBER.
+ * `poll_ms` is the timeout of each poll, 100 by default.
  */
 final class Member implements ConsumerRebalanceListener {
     private static final Map<String, String> ASSIGNORS = Map.of(
@@ -33,6 +34,7 @@ final class Member implements ConsumerRebalanceListener {
     private final Object number;
     private final String topic;
     private final String commitMode;
+    private final long pollMs;
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final CountDownLatch mayJoin = new CountDownLatch(1);
     private volatile boolean going;
@@ -46,6 +48,7 @@ final class Member implements ConsumerRebalanceListener {
         this.number = number;
         topic = (String) options.get("topic");
         commitMode = (String) options.getOrDefault("commit", "revoke");
+        pollMs = ((Number) options.getOrDefault("poll_ms", 100L)).longValue();
         // Without one, the library's own choice.
         boolean isClassic = !"consumer".equals(options.get("protocol"));
         String assignor = isClassic ? ASSIGNORS.get(options.getOrDefault("assignor", "")) : null;
@@ -120,7 +123,7 @@ final class Member implements ConsumerRebalanceListener {
 
     /** Takes records and deals with them; whether there were any. */
     private boolean deal() {
-        ConsumerRecords<byte[], byte[]> found = consumer.poll(Duration.ofMillis(100));
+        ConsumerRecords<byte[], byte[]> found = consumer.poll(Duration.ofMillis(pollMs));
         List<Object> dealt = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : found) {
             TopicPartition at = new TopicPartition(record.topic(), record.partition());
