@@ -56,8 +56,12 @@ import Testing
         for moment in 0..<12 {
             let old = try ScriptedCluster.withArchivedRecords(mutant: mutant)
             let (bucket, place, seen) = (old.bucket, old.place, Recorded<[String]>())
-            let requests = old.recordRequests { number, _ in
-                guard number == moment else { return nil }
+            let counted = Recorded<SimulatedStore.Request>()
+            let requests = old.recordRequests { _, request in
+                // The first recovery point is being published at the same time.
+                guard !"\(request)".contains("recovery/") else { return nil }
+                counted.add(request)
+                guard counted.all.count == moment + 1 else { return nil }
                 #expect(throws: Never.self) {
                     try bucket.handOver(to: "other")
                     seen.add(try #require(try bucket.manifest(of: place)).segments.map { place.name(of: $0) })
