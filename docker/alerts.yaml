@@ -98,6 +98,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} rejects clients' work because it has reached a limit."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletRebalanceStuck
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="rebalance_stuck"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The rebalance of a consumer group has stalled on node {{ $labels.affected_node }}."
+          description: martlet cluster status names the group and the member that it waits for.
+
       - alert: MartletArchiveNotOwned
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced|archive_ahead"}) > 0
         for: 1m
@@ -152,7 +160,7 @@ groups:
           max by (job, kind, affected_node) (martlet_health_problems{
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
-            kind!~"node_drained|node_leaving|limit_reached|not_archived|not_compacted|certificate_ends",
+            kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|security_differs|anonymous_super_user"
           }) > 0

@@ -63,11 +63,11 @@ package final class ClientListener: Sendable {
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
-            // NIO keeps `maxMessagesPerRead` read buffers per socket, at their last size: at most 1 MiB in total for a busy socket, and 512
+            // NIO keeps `maxMessagesPerRead` read buffers per socket, at their last size: at most 1 MiB in total for a busy socket, and 256
             // bytes for one that sends small requests.
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 1024, maximum: 256 << 10)
+                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 256, initial: 256, maximum: 256 << 10)
             )
             .childChannelOption(
                 .writeBufferWaterMark,

@@ -89,7 +89,7 @@ struct NodeRules {
     private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
         var severity = HealthProblem.Severity.degraded
         if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
-        if problem.kind == .notArchived { severity = .warning }
+        if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
         if problem.kind == .diskFull { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }

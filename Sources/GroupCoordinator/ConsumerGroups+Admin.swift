@@ -50,6 +50,14 @@ extension ConsumerGroups {
         }
     }
 
+    /// The topics that the explanation of a consumer group reveals through its members; none for a classic group.
+    package func assignedTopics(of group: String) -> [String] {
+        switch state.membership(of: group) {
+        case .classic, nil: []
+        case .consumer(let logged): consumer.reporter.assignedTopics(of: logged)
+        }
+    }
+
     /// One group of ConsumerGroupDescribe. After GROUP_ID_NOT_FOUND, admin clients try DescribeGroups.
     package func describeConsumerGroup(
         _ group: String, reply: @escaping Reply<ConsumerGroupDescribeResponse.DescribedGroup>, _ decision: inout GroupDecision

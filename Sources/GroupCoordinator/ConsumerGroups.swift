@@ -33,17 +33,19 @@ package final class ConsumerGroups: CoordinatorLogic {
     /// - Parameters:
     ///   - exportsOffsets: whether committed offsets are copied to tiered storage.
     ///   - meter: shared by all shards of the core.
+    ///   - load: shared likewise.
     ///   - catalog: returns the newest metadata. Only groups of the consumer protocol need it.
     package init(
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false, mutant: Mutant? = nil,
-        meter: RebalanceMeter = RebalanceMeter(), memory: ShardMemory<GroupFootprint> = ShardMemory(),
+        meter: RebalanceMeter = RebalanceMeter(), load: HeartbeatLoad = HeartbeatLoad(),
+        memory: ShardMemory<GroupFootprint> = ShardMemory(),
         catalog: @escaping () -> any GroupCatalog = { violated("a shard with groups of the consumer protocol must have a catalog") }
     ) {
         let state = GroupShardState(
             settings: settings, limits: limits, random: random, mutant: mutant, meter: meter, memory: GroupMemory(shard: memory),
             catalog: catalog)
         let classic = ClassicProtocol(state: state)
-        let consumers = ConsumerGroupTable(state: state)
+        let consumers = ConsumerGroupTable(state: state, load: load)
         let memberships = Memberships(state: state, classic: classic.table, consumer: consumers)
         self.state = state
         self.classic = classic

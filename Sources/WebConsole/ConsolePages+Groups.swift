@@ -59,7 +59,7 @@ extension ConsolePages {
 
     func group() async throws -> GroupPage {
         let group = try await client.existingGroup(query.text("name"))
-        var notes: [String] = []
+        var notes = UnmatchedSubscription.all(of: group).prefix(10).map(\.text)
         var rows =
             await part("lag is not known", &notes) { try await client.partitionLags(of: group) }
             ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])

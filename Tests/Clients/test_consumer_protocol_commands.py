@@ -89,6 +89,24 @@ def test_describe_and_explain_show_who_has_yet_to_revoke(martlet: Node, topic: s
             assert "reconciled after another" in groups(martlet, "explain", group, "--last", "1")
 
 
+def test_describe_and_explain_show_subscriptions_that_match_no_topic(martlet: Node, topic: str) -> None:
+    group, absent = fresh("group"), fresh("absent")
+    with member(martlet, group, absent, "anna"), member(martlet, group, f"^{absent}.+", "bert"), member(martlet, group, f"^{topic}.*", "carl"):
+
+        def unmatched(command: str) -> list[str]:
+            found = parsed(martlet, command, group)
+            return [line.get("topic") or line["expression"] for line in found.get("unmatched", [])]
+
+        until("all have joined", lambda: any(line["group"] == group and line["members"] == 3 for line in parsed(martlet, "list", "--members")))
+        for command in ("describe", "explain"):
+            assert unmatched(command) == [absent, f"(^{absent}.+)"]
+            text = groups(martlet, command, group)
+            assert f"1 member subscribes to the topic {absent}" in text and "which matches no topic" in text
+        for name in (absent, f"{absent}-1"):
+            martlet.martlet("topics", "create", name, "--partitions", "1")
+        until("both subscriptions match", lambda: not unmatched("describe"))
+
+
 def test_lag_is_shown_and_offsets_change_only_once_the_group_is_empty(martlet: Node, topic: str) -> None:
     group = fresh("group")
 
@@ -127,6 +145,8 @@ def test_the_benchmarks_run_the_consumer_protocol(martlet: Node) -> None:
     assert report["rebalances"] >= 1
     report = bench(martlet, "groups", "--members", "12", "--groups", "3", "--seconds", "0.1", "--lists", "1", "--group-prefix", fresh("bench"))
     assert report["listedGroups"] >= 3 and report["generationsPerGroup"] >= 1
+    report = bench(martlet, "groups", "--members", "3", "--groups", "1", "--seconds", "0", "--bystanders", "2", "--changes", "2", "--group-prefix", fresh("b"))
+    assert report["changeMs"]["count"] == 2 and sorted(report["bystanderHeartbeatMs"]) == ["changes", "rest", "start"]
     assert "the server chooses" in run("bench", "groups", "--protocol", "consumer", "--heartbeat", "5", "--bootstrap", martlet.address, ok=False)
 
 

@@ -22,6 +22,8 @@ package final class NodeFixture {
     private let features: ClosedRange<FeatureLevel>
     /// A known fault to switch on at the next restart.
     package var mutant: Mutant?
+    /// Changes the configuration at each restart.
+    package var reconfigure: (inout NodeConfiguration) -> Void = { _ in }
 
     /// - Parameter features: the feature levels that the node knows.
     package init(
@@ -76,6 +78,7 @@ package final class NodeFixture {
         environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now)
         var configuration = Self.configuration(limits, features)
         configuration.mutant = mutant
+        reconfigure(&configuration)
         node = try Node(configuration, environment: environment)
         try begin(opened)
     }

@@ -25,6 +25,10 @@ package struct GroupsBench: Sendable {
         package var generatorLagMs: LatencySummary?
         /// The average over the measured heartbeats; nil without members.
         package var clientCPUMicrosecondsPerHeartbeat: Double?
+        /// The time from a member's rejoin until its group was stable again, in milliseconds.
+        package var changeMs: LatencySummary?
+        /// The round-trip time of the bystanders' heartbeats in milliseconds, by phase: `start`, `rest` and `changes`.
+        package var bystanderHeartbeatMs: [String: LatencySummary]?
         package var offsetGroups: Int
         package var offsets: Int
         /// The time until all offsets were committed.
@@ -51,10 +55,20 @@ package struct GroupsBench: Sendable {
     /// - Throws: ``KafkaClientError``, ``ProcessMeter/Unreadable``.
     package func run() async throws -> Report {
         try options.validate()
-        return try await BenchRun.on(threads: options.threads) { group in try await run(on: group) }
+        return try await BenchRun.on(threads: options.threads) { group in
+            guard options.bystanders > 0 else { return try await run(on: group, beside: nil) }
+            return try await BenchRun.on(threads: 1) { own in
+                try await run(on: group, beside: try await Bystanders(options, bootstrap: bootstrap, loop: own.next()))
+            }
+        }
     }
 
-    private func run(on group: MultiThreadedEventLoopGroup) async throws -> Report {
+    private func run(on group: MultiThreadedEventLoopGroup, beside bystanders: Bystanders?) async throws -> Report {
+        var disturbance: [String: LatencySummary] = [:]
+        func phase(_ name: String, _ work: () async throws -> Void) async throws {
+            guard let bystanders else { return try await work() }
+            disturbance[name] = try await bystanders.latency(during: work)
+        }
         var report = Report(
             groupProtocol: options.groupProtocol, members: options.members, groups: options.members > 0 ? options.groups : 0,
             heartbeatIntervalMs: Double(TimeAmount(options.heartbeatInterval).nanoseconds) / 1e6, offsetGroups: options.offsetGroups,
@@ -62,12 +76,15 @@ package struct GroupsBench: Sendable {
         let meter = try UseMeter(server: options.serverPID)
         if options.offsetGroups > 0 { report.fillSeconds = try await seconds { try await fill(on: group) } }
         let fleets = options.members > 0 ? try await connect(&report, on: group) : nil
-        if let fleets { report.stableSeconds = try await seconds { try await fleets.start() } }
+        if let fleets { try await phase("start") { report.stableSeconds = try await seconds { try await fleets.start() } } }
         report.serverAtStart = try meter.serverCost(operations: 0)
         if let fleets {
             report.generationsPerGroup = rounded(Double(try await fleets.generations()) / Double(options.groups), 2)
-            try await rest(fleets, &report)
+            try await phase("rest") { try await rest(fleets, &report) }
+            if options.changes > 0 { try await phase("changes") { report.changeMs = try await change(fleets) } }
         }
+        if bystanders != nil { report.bystanderHeartbeatMs = disturbance }
+        try await bystanders?.stop()
         if options.lists > 0 { try await list(&report) }
         try await fleets?.stop()
         return report
@@ -104,6 +121,18 @@ package struct GroupsBench: Sendable {
             report.clientCPUMicrosecondsPerHeartbeat = rounded(try meter.ownCPUSeconds() * 1e6 / Double(heartbeats.count), 2)
         }
         report.serverAtRest = try meter.serverCost(operations: Int(clamping: heartbeats.count))
+    }
+
+    private func change(_ fleets: Fleets) async throws -> LatencySummary {
+        var latencies = LatencyHistogram()
+        for _ in 0..<options.changes {
+            let start = NIODeadline.now()
+            try await fleets.rebalanceFirstGroup()
+            latencies.record(nanoseconds: (NIODeadline.now() - start).nanoseconds)
+            // The members whose partitions stay reach the new epoch with their next heartbeats. That work belongs to the rebalance.
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        return LatencySummary(latencies)
     }
 
     private func fill(on group: MultiThreadedEventLoopGroup) async throws {

@@ -9,6 +9,10 @@ package struct GroupsOptions: Sendable {
     package var sessionTimeout: Duration = .seconds(45)
     /// How long heartbeats are measured once all groups are stable.
     package var measured: Duration = .seconds(10)
+    /// How often a member of the first group rejoins after that; may be 0.
+    package var changes = 0
+    /// The number of further groups that measure how much the others disturb them; may be 0.
+    package var bystanders = 0
     /// The number of groups without members for which offsets are committed first; may be 0.
     package var offsetGroups = 0
     /// The total number of offsets over those groups.
@@ -38,6 +42,9 @@ package struct GroupsOptions: Sendable {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }
         try require(members >= 0 && members <= 100_000, "--members must be between 0 and 100000")
         try require(members == 0 || (groups >= 1 && groups <= members), "--groups must be between 1 and --members")
+        try require(changes >= 0, "--changes must not be negative")
+        try require(bystanders >= 0 && bystanders <= 1000, "--bystanders must be between 0 and 1000")
+        try require(members > 0 || (changes == 0 && bystanders == 0), "--changes and --bystanders need --members")
         try require(heartbeatInterval > .zero, "--heartbeat must be above 0")
         try require(offsetGroups >= 0 && offsets >= 0, "--offset-groups and --offsets must not be negative")
         try require((offsetGroups == 0) == (offsets == 0), "--offset-groups and --offsets must be given together")

@@ -46,13 +46,23 @@ final class Fleet {
         waiting = promise
         unstable = groups.count
         for group in groups {
-            group.becameStable = { [weak self, weak group] _ in
-                group?.becameStable = { _ in }
-                self?.oneIsStable()
-            }
+            awaitStable(group)
             for member in group.members { member.join() }
         }
         if groups.isEmpty { promise.succeed() }
+        return promise.futureResult
+    }
+
+    /// Makes one member of the first group rejoin.
+    ///
+    /// - Returns: a future that succeeds once that group is stable again.
+    func rebalanceFirstGroup() -> EventLoopFuture<Void> {
+        if let failure { return loop.makeFailedFuture(failure) }
+        guard let group = groups.first, let member = group.members.last else { return loop.makeSucceededVoidFuture() }
+        let promise = loop.makePromise(of: Void.self)
+        (waiting, unstable) = (promise, 1)
+        awaitStable(group)
+        member.join(changed: true)
         return promise.futureResult
     }
 
@@ -72,6 +82,13 @@ final class Fleet {
         }
         if members.isEmpty { promise.succeed() }
         return promise.futureResult
+    }
+
+    private func awaitStable(_ group: MemberGroup) {
+        group.becameStable = { [weak self, weak group] _ in
+            group?.becameStable = { _ in }
+            self?.oneIsStable()
+        }
     }
 
     private func oneIsStable() {

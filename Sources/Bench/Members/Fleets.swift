@@ -38,6 +38,12 @@ struct Fleets: Sendable {
         for future in all { try await future.get() }
     }
 
+    /// Makes one member of the first group rejoin, and returns once that group is stable again.
+    func rebalanceFirstGroup() async throws {
+        guard let fleet = fleets.first else { return }
+        try await fleet.eventLoop.flatSubmit { fleet.value.rebalanceFirstGroup() }.get()
+    }
+
     func stop() async throws {
         let all = fleets.map { fleet in fleet.eventLoop.flatSubmit { fleet.value.stop() } }
         for future in all { try await future.get() }

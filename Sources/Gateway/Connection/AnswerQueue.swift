@@ -102,7 +102,7 @@ struct AnswerQueue {
     private mutating func grow() {
         let old = ring
         let oldMask = old.count - 1
-        ring = Array(repeating: nil, count: max(4, old.count * 2))
+        ring = Array(repeating: nil, count: max(1, old.count * 2))
         for offset in 0..<count {
             let slot = first &+ UInt64(offset)
             ring[place(slot)] = old[Int(truncatingIfNeeded: slot) & oldMask]

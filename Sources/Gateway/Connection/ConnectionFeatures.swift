@@ -5,8 +5,19 @@ import Environment
 
 /// The SASL exchange of a connection, and the permissions of its principal.
 struct ConnectionAuthentication {
+    /// A login is as large as the rest of a connection, and many connections have none.
+    private final class Stored {
+        let login: Login
+
+        init(_ login: Login) { self.login = login }
+    }
+
+    private var stored: Stored?
     /// Nil if the listener does not use SASL.
-    var login: Login?
+    var login: Login? {
+        get { stored?.login }
+        set { stored = newValue.map(Stored.init) }
+    }
     /// The principal's permissions under one version of the ACLs.
     var cachedRights: (version: UInt64, rights: Rights)?
 

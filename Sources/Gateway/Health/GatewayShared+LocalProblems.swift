@@ -2,6 +2,7 @@ import Authorization
 package import ClusterHealth
 package import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaProtocol
 import Quotas
 import Replication
@@ -41,6 +42,7 @@ extension GatewayShared {
                     .moveStuck, "the reassignment of \(stalled) has made no progress for \(seconds) s",
                     remedy: "look for the cause in the logs of this node and of the leader, or reassign the partitions to other nodes"))
         }
+        problems += rebalanceProblems(findings.flatMap(\.stalledRebalances))
         if let (admission, at) = connections.overflow, environment.clock.now - at < Self.overflowReported {
             problems.append(
                 .init(
@@ -63,6 +65,28 @@ extension GatewayShared {
         // Every node has the same metadata, so one of them reports its limits.
         if leaders.leader(of: .metadata)?.node == node { problems += metadataLimits(image) }
         return problems
+    }
+
+    /// One problem, which names the first few groups.
+    private func rebalanceProblems(_ stalled: [StalledRebalance]) -> [NodeReport.Problem] {
+        guard !stalled.isEmpty else { return [] }
+        var parts = stalled.sorted { Name($0.group) < Name($1.group) }.prefix(3).map { rebalance in
+            let cause =
+                switch rebalance.cause {
+                case .noTarget: "has no target assignment"
+                case .notRevoked(let member): "waits for member \(member.prefix(bytesMax: 200)) to revoke partitions"
+                case .notReconciled(let member): "waits for member \(member.prefix(bytesMax: 200)) to reach its target"
+                }
+            return "group \(rebalance.group.prefix(bytesMax: 200)) \(cause)"
+        }
+        if stalled.count > parts.count { parts.append("and \(stalled.count - parts.count) more") }
+        let seconds = limits.groups.rebalanceStallMax.components.seconds
+        return [
+            .init(
+                .rebalanceStuck, "a rebalance has stalled for \(seconds) s: \(parts.joined(separator: "; "))",
+                remedy: "run `martlet groups describe GROUP`, and restart a consumer that has stopped polling. If the group has no target "
+                    + "assignment, look for the cause in this node's log")
+        ]
     }
 
     private var notedProblems: [NodeReport.Problem] {

@@ -1,4 +1,5 @@
 package import Environment
+package import GroupCoordinator
 import Synchronization
 
 /// What the parts of a node have noticed about its health. Any thread.
@@ -9,8 +10,10 @@ package final class NodeHealth: Sendable {
         package var stalledMoves: [String]
         /// Coordinator shards led here that reject new consumer groups.
         package var fullShards: Int
+        package var stalledRebalances: [StalledRebalance]
 
-        package init(stalledMoves: [String], fullShards: Int) {
+        package init(stalledMoves: [String], fullShards: Int, stalledRebalances: [StalledRebalance] = []) {
+            self.stalledRebalances = stalledRebalances
             self.stalledMoves = stalledMoves
             self.fullShards = fullShards
         }

@@ -16,12 +16,15 @@ final class ConsumerGroupTable {
 
     /// The groups that have members. The image describes all other groups.
     private(set) var live = NameTable<LiveConsumerGroup>()
-    /// The members of all groups.
-    private(set) var memberCount = 0
     var timers = LazyTimers<Timer>()
+    var watch = RebalanceWatch()
+    let load: HeartbeatLoad
     let state: GroupShardState
 
-    init(state: GroupShardState) { self.state = state }
+    init(state: GroupShardState, load: HeartbeatLoad) {
+        self.state = state
+        self.load = load
+    }
 
     func sessionTimeout(of info: ConsumerMemberInfo, in group: LiveConsumerGroup) -> Duration {
         info.classic.map { .milliseconds(Int64($0.sessionTimeoutMilliseconds)) } ?? state.catalog.timing(of: group.name).sessionTimeout
@@ -46,12 +49,14 @@ final class ConsumerGroupTable {
     func close(_ group: LiveConsumerGroup) {
         for member in Array(group.members.unordered) { forget(member, in: group) }
         timers.cancel(group.planning.timer)
+        watch.forget(group.name)
         live[group.name] = nil
     }
 
     /// Starts a new group epoch, for which a target assignment is due.
     func raiseEpoch(of group: LiveConsumerGroup, _ causes: [RebalanceCause], _ decision: inout GroupDecision) {
         let epoch = group.logged.epoch
+        if group.logged.hasCurrentTarget { watch.beginWait(of: group.name, at: decision.now) }
         if state.mutant == .memberEpochReused, causes.contains(where: { [.memberLeft, .sessionExpired, .disconnected].contains($0.kind) }) {
             log(.target(ConsumerChange.Target(epoch: epoch - 1, assignor: "", metadataVersion: 0, members: [])), of: group, &decision)
         } else {
@@ -115,14 +120,14 @@ final class ConsumerGroupTable {
     private func track(_ id: String, in group: LiveConsumerGroup, session: Duration, at now: Instant) -> LiveConsumer {
         let member = LiveConsumer(id, sessionDeadline: now + session, at: now)
         group.members[id] = member
-        memberCount += 1
+        load.resizeGroup(from: group.members.count - 1, to: group.members.count)
         armExpiry(of: member, in: group)
         return member
     }
 
     private func forget(_ member: LiveConsumer, in group: LiveConsumerGroup) {
         group.members[member.id] = nil
-        memberCount -= 1
+        load.resizeGroup(from: group.members.count + 1, to: group.members.count)
         timers.cancel(member.expiryTimer)
         timers.cancel(member.holdTimer)
     }
@@ -169,6 +174,7 @@ final class ConsumerGroupTable {
         for name in names.sorted() {
             let group = LiveConsumerGroup(name.text, state: state)
             live[group.name] = group
+            watch.beginWait(of: group.name, at: now)
             for (id, logged) in group.logged.members.inOrder {
                 let member = track(id, in: group, session: max(sessionTimeout(of: logged.info, in: group), sessionMin), at: now)
                 member.isStatic = logged.info.instanceID != nil
@@ -183,7 +189,8 @@ final class ConsumerGroupTable {
     /// Fails every held heartbeat with the error, and drops all state that was not logged.
     func failHeld(_ error: CoordinatorError) {
         let groups = live.inOrder.map(\.value)
-        (live, memberCount, timers) = ([:], 0, LazyTimers())
+        (live, timers, watch) = ([:], LazyTimers(), RebalanceWatch())
+        for group in groups { load.resizeGroup(from: group.members.count, to: 0) }
         for group in groups where group.heldHeartbeats > 0 {
             for (_, member) in group.members.inOrder {
                 switch group.takeHeartbeat(of: member) {

@@ -41,8 +41,8 @@ struct ConsumerRoster {
         }
         var growth = info.footprint(id: id) - (former.map { $0.info.footprint(id: $0.id) } ?? 0)
         if logged?.index.subscriptions[info.subscription] == nil {
-            let partitionBytes = GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes
-            growth += info.subscription.footprint + partitionsAdded(by: info.subscription, to: logged) * partitionBytes
+            growth += info.subscription.footprint + bytesAdded(by: info.subscription, to: logged)
+            if let given = former?.info.subscription, logged?.index.subscriptions[given] == 1 { growth -= given.footprint }
         }
         // Other groups may have used the memory up. That can pass, so the code must not be fatal to the client.
         guard state.memory.admits(growth, for: name, by: client) else {
@@ -50,15 +50,12 @@ struct ConsumerRoster {
         }
     }
 
-    /// The most partitions that a subscription can add to the group's target. An expression may match every topic.
-    private func partitionsAdded(by subscription: TopicSubscription, to logged: ConsumerMembership?) -> Int {
+    /// The memory that the named topics add to the group's target. ``TargetPlanner`` checks what expressions and later topics add.
+    private func bytesAdded(by subscription: TopicSubscription, to logged: ConsumerMembership?) -> Int {
         let catalog = state.catalog
-        guard subscription.pattern == nil else {
-            return max(0, catalog.partitionCount - (logged?.topics.values.reduce(0) { $0 + Int($1.partitionCount) } ?? 0))
-        }
         return subscription.names.reduce(0) { sum, name in
             guard let topic = catalog.topic(named: name.text), logged?.topics[topic.id] == nil else { return sum }
-            return sum + Int(topic.partitionCount)
+            return sum + topic.footprint
         }
     }
 

@@ -1,9 +1,13 @@
 import Coordination
-import Environment
+package import Environment
 
 /// The consumer groups (KIP-848) of one shard, whose partitions the coordinator assigns. It connects the parts, and passes leadership and
 /// time on to them.
 package final class ServerAssignedGroups {
+    /// A member's step costs far more than a classic deadline, and a new target can wake thousands of members. Other groups on the core
+    /// wait for a whole turn.
+    static let timersPerTurn = 64
+
     package let heartbeats: ConsumerHeartbeats
     package let planner: TargetPlanner
     let table: ConsumerGroupTable
@@ -29,9 +33,14 @@ package final class ServerAssignedGroups {
         planner.lead(at: now)
     }
 
-    /// Handles the timers that are due, up to `GroupLimits.deadlinesPerTurn`.
+    /// The groups whose rebalance has stalled, sorted by name.
+    package func stalledRebalances(at now: Instant) -> [StalledRebalance] {
+        table.watch.stalled(among: table.live, for: table.state.limits.rebalanceStallMax, at: now)
+    }
+
+    /// Handles the timers that are due, or as many as fit one turn.
     func timePassed(_ decision: inout GroupDecision) {
-        for _ in 0..<table.state.limits.deadlinesPerTurn {
+        for _ in 0..<min(table.state.limits.deadlinesPerTurn, Self.timersPerTurn) {
             switch table.timers.due(at: decision.now) {
             case .expiry(let group, let member): roster.expiryPassed(of: member, in: group, &decision)
             case .target(let group): planner.refresh(group, &decision)

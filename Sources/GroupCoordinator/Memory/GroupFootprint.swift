@@ -63,6 +63,14 @@ extension GroupTopicPartition {
     static let heldBytes = 104
 }
 
+extension AssignedTopic {
+    /// Its entry in a group's table of topics.
+    static let bytes = 256
+
+    /// What it adds to a group's footprint once its partitions are assigned.
+    var footprint: Int { Self.bytes + Int(partitionCount) * (GroupTopicPartition.targetBytes + GroupTopicPartition.heldBytes) }
+}
+
 extension PendingMember {
     func footprint(id: String) -> Int { 256 + id.utf8.count + clientID.utf8.count }
 }
@@ -78,7 +86,7 @@ extension GroupMembership {
     var membersFootprint: Int {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.footprint }
-        case .consumer(let consumer): consumer.index.footprint + consumer.topics.count * 256
+        case .consumer(let consumer): consumer.index.footprint + consumer.topics.count * AssignedTopic.bytes
         }
     }
 

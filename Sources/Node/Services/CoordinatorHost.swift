@@ -12,6 +12,7 @@ import TransactionCoordinator
 final class CoordinatorHost: CoreService {
     /// The rebalance metrics of all consumer groups that this core has coordinated.
     let rebalances: RebalanceMeter
+    private let heartbeatLoad = HeartbeatLoad()
     private let context: CoreContext
     private let opener: ReplicaOpener
     private let cluster: CoreClusterContext
@@ -80,7 +81,7 @@ final class CoordinatorHost: CoreService {
         let checkpoint = try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
-            exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances,
+            exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances, load: heartbeatLoad,
             memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget),
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(

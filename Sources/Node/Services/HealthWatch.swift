@@ -23,7 +23,8 @@ final class HealthWatch: CoreService {
         let groupsMax = gateway.shared.limits.groups.groupsMax
         let findings = NodeHealth.CoreFindings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
-            fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax })
+            fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
+            stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) })
         gateway.shared.health.note(findings, ofCore: gateway.runtime.index)
         return nil
     }

@@ -16,10 +16,11 @@ struct HealthTruth {
         /// A Raft group would not survive the loss of a voter, although it has been given redundancy or has nodes for it.
         case tooFewVoters
 
-        /// Nil for problems that follow from the profile's small limits and unreliable object store, for which there is no truth here.
+        /// Nil for problems that follow from the profile's small limits, stalling consumers and unreliable object store. There is no truth
+        /// for them here.
         init?(_ problem: HealthProblem) {
             switch problem.kind {
-            case .limitReached, .notArchived, .notCompacted: return nil
+            case .limitReached, .notArchived, .notCompacted, .rebalanceStuck: return nil
             case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
             default: self = .node(problem.node ?? NodeID(-1), problem.kind.name)

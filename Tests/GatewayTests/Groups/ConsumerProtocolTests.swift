@@ -1,10 +1,13 @@
 import Authorization
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
+import Node
 import NodeFixtures
+import Quotas
 import Testing
 
 @testable import Gateway
@@ -100,6 +103,89 @@ import Testing
         let fixture = GatewayFixture(partitions: 1, authorization: Authorizer.Settings()) { $0.replay(.addRules([rule])) }
         let response = try fixture.ask(Self.join("a", topics: [GatewayFixture.topic]), version: 1, on: fixture.connect(), as: Response.self)
         #expect(response?.errorCode == .topicAuthorizationFailed)
+    }
+
+    @Test func anExplanationHidesTheTopicsThatADescriptionHides() throws {
+        let fixture = try NodeFixture()
+        var settings = Authorizer.Settings()
+        settings.sharesUnruled = true
+        fixture.reconfigure = { [settings] in $0.authorization = settings }
+        try fixture.restart()
+        let client = fixture.connect()
+        let joined = try fixture.ask(Self.join("a"), version: 1, on: client, as: Response.self)
+        let growth = CreatePartitionsRequest.with {
+            $0.timeoutMs = 1000
+            $0.topics = [.with { ($0.name, $0.count, $0.assignments) = (NodeFixture.topic, 4, nil) }]
+        }
+        _ = try fixture.ask(growth, version: 2, on: client, as: CreatePartitionsResponse.self)
+        _ = try fixture.ask(Self.acknowledge(joined), version: 1, on: client, as: Response.self)
+        func explain() throws -> DescribeGroupsResponse.DescribedGroup {
+            let request = DescribeGroupsRequest.with { ($0.groups, $0.explainRebalances) = (["g"], true) }
+            return try #require(try fixture.ask(request, version: 6, on: client, as: DescribeGroupsResponse.self).groups.first)
+        }
+        #expect(try explain().rebalances.flatMap(\.causes).map(\.detail) == ["", NodeFixture.topic])
+
+        let onlyForAlice = CreateAclsRequest.with {
+            $0.creations = [
+                .with {
+                    ($0.resourceType, $0.resourceName, $0.principal, $0.host) = (2, NodeFixture.topic, "User:alice", "*")
+                    ($0.operation, $0.permissionType) = (3, 3)
+                }
+            ]
+        }
+        _ = try fixture.ask(onlyForAlice, version: 2, on: client, as: CreateAclsResponse.self)
+        let refused = try explain()
+        #expect(refused.errorCode == .topicAuthorizationFailed && refused.members.isEmpty && refused.rebalances.isEmpty)
+        #expect(try describe(fixture)?.errorCode == .topicAuthorizationFailed)
+        let leave = ConsumerGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = ("g", "a", -1) }
+        _ = try fixture.ask(leave, version: 1, on: client, as: Response.self)
+        #expect(try explain().rebalances.flatMap(\.causes).map(\.detail) == ["", "", ""])
+    }
+
+    @Test func aRequestQuotaThrottlesBothRequestsAndCostsNoMemberItsPlace() throws {
+        let fixture = try NodeFixture()
+        let quota = AlterClientQuotasRequest.with {
+            $0.entries = [
+                .with {
+                    $0.entity = [.with { ($0.entityType, $0.entityName) = ("client-id", "tester") }]
+                    $0.ops = [.with { ($0.key, $0.value) = ("request_percentage", 1) }]
+                }
+            ]
+        }
+        let client = fixture.connect()
+        _ = try fixture.ask(quota, version: 1, on: client, as: AlterClientQuotasResponse.self)
+        // The fixture's requests take no time, so charge the client for earlier ones.
+        let gateway = fixture.node.gateway
+        let limit = try #require(gateway.metadata.current.quotas.limit(.requestTime, user: Name("ANONYMOUS"), clientID: Name("tester")))
+        _ = gateway.quotas.charge(1, to: limit, at: fixture.environment.clock.now)
+
+        let joined = try fixture.ask(Self.join("a"), version: 1, on: client, as: Response.self)
+        #expect(joined.throttleTimeMs == 1000 && Self.partitionCount(joined) == 3)
+        try fixture.send(Self.acknowledge(joined), version: 1, on: client)
+        #expect(try fixture.answers(client, version: 1, as: Response.self).isEmpty)
+        fixture.advance(by: .seconds(1))
+        #expect(try fixture.answers(client, version: 1, as: Response.self).map(\.errorCode) == [ErrorCode.none])
+        let request = ConsumerGroupDescribeRequest.with { $0.groupIds = ["g"] }
+        let described = try fixture.ask(request, version: 1, on: fixture.connect(), as: ConsumerGroupDescribeResponse.self)
+        #expect(described.throttleTimeMs == 1000 && described.groups.map(\.groupState) == ["Stable"])
+    }
+
+    @Test func aStalledRebalanceIsAWarningUntilItEnds() throws {
+        var limits = Limits()
+        limits.groups.rebalanceStallMax = .seconds(10)
+        let fixture = try NodeFixture(limits: limits)
+        let client = fixture.connect()
+        let joined = try fixture.ask(Self.join("a"), version: 1, on: client, as: Response.self)
+        _ = try fixture.ask(Self.join("b"), version: 1, on: fixture.connect(), as: Response.self)
+        _ = try fixture.ask(Self.acknowledge(joined), version: 1, on: client, as: Response.self)
+        fixture.advance(by: .seconds(10))
+        let problems = HealthVerdict(fixture.node.gateway.healthFacts).problems
+        #expect(problems.map(\.text) == ["node 1: a rebalance has stalled for 10 s: group g waits for member a to revoke partitions"])
+        #expect(problems.map(\.kind) == [.rebalanceStuck] && problems.map(\.severity) == [.warning])
+        // The member's rebalance timeout ends.
+        fixture.advance(by: .seconds(20))
+        fixture.advance(by: .seconds(1))
+        #expect(HealthVerdict(fixture.node.gateway.healthFacts).problems.isEmpty)
     }
 
     @Test func theCatalogAppliesACLsAndSettings() {

@@ -62,12 +62,6 @@ struct ConsumerTargetTests {
         for expression in ["t", "u"] { #expect(a.sendFull { $0.subscribedTopicRegex = expression }.value?.errorCode == ErrorCode.none) }
     }
 
-    @Test func anExpressionNeedsMemoryForThePartitionsThatItMayMatch() {
-        let coordinator = TestCoordinator.withTopic(partitions: 1000, bytesMax: 40_000)
-        let join = TestConsumer(coordinator, "a").sendFull { ($0.subscribedTopicNames, $0.subscribedTopicRegex) = ([], ".*") }
-        #expect(join.value?.errorCode == .coordinatorLoadInProgress && coordinator.log.isEmpty)
-    }
-
     @Test func aMemberWithAnExpressionHearsOfNoNewerTargetWhileItRevokes() {
         let a = TestConsumer(coordinator, "a")
         (a.topics, a.expression) = ([], "t")
@@ -244,19 +238,6 @@ struct ConsumerTargetTests {
         TestConsumer(coordinator, "b").sendFull { $0.subscribedTopicNames = ["other"] }
         coordinator.perform { $0.releaseHeartbeat(of: "a", in: "g", &$1) }
         #expect(held.value?.memberEpoch == 2)
-    }
-
-    @Test func theIntervalGrowsWithTheShardsMembersAndAfterTimeouts() {
-        let timing = TestCatalog().timing
-        func interval(members: Int, reconnects: Int = 0) -> Int32 {
-            var pace = HeartbeatPace()
-            for count in 0...reconnects {
-                pace.noteHeartbeat(of: .timesOut, isReconnected: count > 0, shardMembers: members, timing, GroupLimits(), at: .origin)
-            }
-            return pace.tell()
-        }
-        #expect([1, 128, 129, 1000, 50_000].map { interval(members: $0) } == [300, 300, 600, 2400, 3000])
-        #expect([1, 2, 9].map { interval(members: 1, reconnects: $0) } == [600, 1200, 2400])
     }
 
     // MARK: - Closed connections

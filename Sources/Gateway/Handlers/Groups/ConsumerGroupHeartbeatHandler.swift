@@ -24,6 +24,25 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
 
     private typealias Response = ConsumerGroupHeartbeatResponse
 
+    /// One copy of a heartbeat for all the closures that live as long as it is held.
+    private final class Heartbeat: Sendable {
+        let message: ConsumerGroupHeartbeatRequest
+        private let version: Int16
+        private let client: GroupClient
+
+        init(_ message: ConsumerGroupHeartbeatRequest, version: Int16, from client: GroupClient) {
+            self.message = message
+            self.version = version
+            self.client = client
+        }
+
+        func operation(mayHold: Bool) -> GroupOperation<ConsumerGroupHeartbeatResponse> {
+            { [self] groups, reply, decision in
+                groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: mayHold, reply: reply, &decision)
+            }
+        }
+    }
+
     static func admit(_ message: inout ConsumerGroupHeartbeatRequest, for access: Access) -> Admission<ConsumerGroupHeartbeatResponse> {
         guard access.allows(.read, on: .group, message.groupId) else { return .refused(failure(.groupAuthorizationFailed)) }
         // The coordinator checks the topics that an expression matches.
@@ -43,8 +62,8 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
             return request.respond(Self.failure(.invalidRequest, "The request names too many topics and partitions."))
         }
         guard message.memberEpoch >= 0 else { return leave(message, request) }
-        let (version, group) = (request.version, message.groupId)
-        let client = disconnects.noteMember(message.memberId, of: group, on: request)
+        let group = message.groupId
+        let heartbeat = Heartbeat(message, version: request.version, from: disconnects.noteMember(message.memberId, of: group, on: request))
         // Responses are sent in order, so hold it only if no other request is in flight.
         let mayHold = request.connection.requestsInFlight == 1
         if mayHold {
@@ -52,18 +71,14 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
                 slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
         }
         // A retry is not held. A later request may have sent its release already.
-        let again: GroupOperation<Response> = { groups, reply, decision in
-            groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: false, reply: reply, &decision)
-        }
-        coordinatorClient.onGroup(group, for: request, again: again) { groups, reply, decision in
-            groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: mayHold, reply: reply, &decision)
-        } done: { result in
+        let (first, again) = (heartbeat.operation(mayHold: mayHold), heartbeat.operation(mayHold: false))
+        coordinatorClient.onGroup(group, for: request, again: again, first) { [disconnects] result in
             if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }
             switch result {
             case .success(let response):
                 // In v0 a new member may get its id in this response.
-                if message.memberId.isEmpty, request.connection.isOpen, let id = response.memberId {
-                    _ = disconnects.noteMember(id, of: group, on: request)
+                if heartbeat.message.memberId.isEmpty, request.connection.isOpen, let id = response.memberId {
+                    _ = disconnects.noteMember(id, of: heartbeat.message.groupId, on: request)
                 }
                 request.respond(response)
             case .failure(let error): request.respond(Self.failure(ErrorCode(error, to: request.apiKey)))

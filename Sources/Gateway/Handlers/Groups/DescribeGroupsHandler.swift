@@ -1,3 +1,6 @@
+import Authorization
+import Coordination
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
@@ -14,6 +17,12 @@ struct DescribeGroupsHandler: RequestHandler {
 
     private typealias Group = DescribeGroupsResponse.DescribedGroup
 
+    private struct Described: Sendable {
+        var group: Group
+        /// The topics that the client must be allowed to describe.
+        var topics: [String]
+    }
+
     static func admit(_ message: inout DescribeGroupsRequest, for access: Access) -> Admission<DescribeGroupsResponse> {
         .without(access.withhold(from: &message.groups, .describe, on: .group, name: \.self)) { answer, withheld in
             answer.groups += withheld.map { group in .with { ($0.groupId, $0.errorCode) = (group, .groupAuthorizationFailed) } }
@@ -23,6 +32,7 @@ struct DescribeGroupsHandler: RequestHandler {
     func handle(_ message: DescribeGroupsRequest, _ request: Request) {
         let version = request.version
         let explains = message.explainRebalances
+        let checksTopics = explains && accessControl.isEnabled
         let tellsOperations = message.includeAuthorizedOperations
         // As in Kafka, a duplicate group is repeated in the response. Its coordinator is queried only once.
         let asked = Distinct(message.groups.map(Name.init))
@@ -30,15 +40,18 @@ struct DescribeGroupsHandler: RequestHandler {
             Self.refusal(asked.elements[position].text)
         } ask: { position, done in
             let group = asked.elements[position].text
-            coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
+            coordinatorClient.onGroup(group, for: request) { (groups, reply: @escaping Reply<Described>, decision) in
+                let topics = checksTopics ? groups.assignedTopics(of: group) : []
+                let respond: Reply<Group> = { result in reply(result.map { Described(group: $0, topics: topics) }) }
                 if explains {
-                    groups.describeExplained(group, version: version, reply: reply, &decision)
+                    groups.describeExplained(group, version: version, reply: respond, &decision)
                 } else {
-                    groups.describe(group, version: version, reply: reply, &decision)
+                    groups.describe(group, version: version, reply: respond, &decision)
                 }
-            } done: { result in
+            } done: { (result: Result<Described, CoordinatorError>) in
                 switch result {
-                case .success(var described):
+                case .success(let found):
+                    var described = checksTopics ? Self.authorized(found, for: accessControl.access(of: request)) : found.group
                     if tellsOperations, described.errorCode == .none {
                         described.authorizedOperations = accessControl.access(of: request).operations(on: .group, group)
                     }
@@ -55,6 +68,24 @@ struct DescribeGroupsHandler: RequestHandler {
             request.respond(DescribeGroupsResponse.with { $0.groups = Self.repeated(groups, as: asked, request.context) })
         }
         fanOut.begin()
+    }
+
+    /// An explanation reveals no topic that ConsumerGroupDescribe would hide. The history can name topics that the group no longer has.
+    private static func authorized(_ described: Described, for access: Access) -> Group {
+        var group = described.group
+        guard described.topics.allSatisfy({ access.shows(.topic, $0) }) else {
+            return .with {
+                ($0.groupId, $0.errorCode) = (group.groupId, .topicAuthorizationFailed)
+                $0.errorMessage = "The group has topics that the client may not describe."
+            }
+        }
+        for rebalance in group.rebalances.indices {
+            for (index, cause) in group.rebalances[rebalance].causes.enumerated()
+            where Int(cause.kind) == Int(RebalanceCause.Kind.topicsChanged.rawValue) && !access.shows(.topic, cause.detail) {
+                group.rebalances[rebalance].causes[index].detail = ""
+            }
+        }
+        return group
     }
 
     /// The results in request order, with duplicates. The first occurrence of each group is already charged to the response's budget.

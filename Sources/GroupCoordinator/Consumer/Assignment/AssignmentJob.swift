@@ -9,6 +9,8 @@ package struct AssignmentJob: Equatable, Sendable {
     let number: UInt64
     let membership: ConsumerMembership
     let catalog: any GroupCatalog
+    /// False while the coordinator is short of memory. The job then assigns only the partitions that the group already has.
+    let mayGrow: Bool
 
     package static func == (one: Self, other: Self) -> Bool { one.number == other.number }
 
@@ -34,8 +36,9 @@ package struct AssignmentJob: Equatable, Sendable {
             subscribed[subscription] = subscription.names + (subscription.pattern.flatMap { matched[$0] } ?? [])
         }
         var topics = Set(subscribed.values.joined()).sorted().compactMap { catalog.topic(named: $0.text) }
+        if !mayGrow { topics = topics.compactMap(knownPart) }
         let racks = membership.index.membersWithRack > 0 ? catalog.racks : []
-        let replicaRacks = topics.map { racks.isEmpty ? [] : catalog.replicaRacks(ofTopic: $0.name) }
+        let replicaRacks = topics.map { racks.isEmpty ? [] : Array(catalog.replicaRacks(ofTopic: $0.name).prefix(Int($0.partitionCount))) }
         // A changed ACL can move a topic from one pattern to another, while the group's topics stay the same.
         var patternDigests = NameTable<UInt64>()
         for (pattern, names) in matched {
@@ -59,6 +62,13 @@ package struct AssignmentJob: Equatable, Sendable {
             epoch: membership.epoch, assignor: assignor.rawValue, metadataVersion: catalog.version,
             topics: changedTopic == nil ? nil : topics, members: assign(topics, subscribed, with: assignor, input))
         return result
+    }
+
+    /// The topic with the partitions that the current target covers; nil if it covers none.
+    private func knownPart(of topic: AssignedTopic) -> AssignedTopic? {
+        membership.topics[topic.id].map {
+            AssignedTopic(id: topic.id, name: topic.name, partitionCount: min($0.partitionCount, topic.partitionCount))
+        }
     }
 
     /// FNV-1 style, so that all nodes get the same value. It is 0 for no numbers.

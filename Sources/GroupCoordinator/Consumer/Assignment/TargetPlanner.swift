@@ -19,6 +19,8 @@ struct TargetPlanning {
     var dropped = 0
     /// No job begins before then.
     var notBefore = Instant.origin
+    /// Set if there was no memory for further partitions: when to try again.
+    var growthRetry: Instant?
     let timer = TimerSlot()
 
     var isRunning: Bool { if case .running = job { true } else { false } }
@@ -34,6 +36,7 @@ package final class TargetPlanner {
     private static let pausePerMember: Duration = .microseconds(25)
     /// How long a new coordinator waits for its metadata to catch up. Only a recovery from a lost majority can keep it behind for good.
     private static let catchUpMax: Duration = .seconds(30)
+    private static let growthRetryPause: Duration = .seconds(5)
 
     private let state: GroupShardState
     private let table: ConsumerGroupTable
@@ -88,6 +91,7 @@ package final class TargetPlanner {
         // With older metadata than its predecessor had, a new coordinator would take the newest topics away.
         if catalog.version < logged.metadataVersion, isCatchingUp(at: now) { return false }
         guard logged.hasCurrentTarget else { return true }
+        if let retry = group.planning.growthRetry, retry <= now { return true }
         if state.mutant == .newTopicUnmatched, !logged.index.expressions.isEmpty { return false }
         return group.planning.checkedVersion != catalog.version
     }
@@ -95,7 +99,9 @@ package final class TargetPlanner {
     /// - Returns: the result if the job was small enough to run here.
     private func begin(for group: LiveConsumerGroup, _ catalog: any GroupCatalog, _ decision: inout GroupDecision) -> AssignmentResult? {
         jobs += 1
-        let job = AssignmentJob(group: group.name, number: jobs, membership: group.logged, catalog: catalog)
+        if let retry = group.planning.growthRetry, retry <= decision.now { group.planning.growthRetry = nil }
+        let job = AssignmentJob(
+            group: group.name, number: jobs, membership: group.logged, catalog: catalog, mayGrow: group.planning.growthRetry == nil)
         if job.isWithin(state.limits.inlineAssignmentMax) { return job.run() }
         group.planning.job = .running(number: jobs, since: decision.now)
         decision.emitImmediately(.assign(job))
@@ -104,6 +110,11 @@ package final class TargetPlanner {
 
     private func install(_ result: AssignmentResult, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         guard var target = result.target else { return }
+        guard hasMemory(for: target, in: group) else {
+            // The group must still rebalance, so the next job leaves the further partitions out.
+            (group.planning.growthRetry, group.planning.checkedVersion) = (decision.now + Self.growthRetryPause, nil)
+            return table.timers.arm(group.planning.timer, for: .target(group), at: decision.now)
+        }
         let (epoch, assignmentEpoch) = (group.logged.epoch, group.logged.assignmentEpoch)
         if state.mutant == .staleAssignmentInstalled, epoch != assignmentEpoch {
             target.epoch = epoch
@@ -127,6 +138,13 @@ package final class TargetPlanner {
         }
     }
 
+    /// No request announces the partitions that an expression matches, or that are created later. A rejection shows in the node's health.
+    private func hasMemory(for target: ConsumerChange.Target, in group: LiveConsumerGroup) -> Bool {
+        guard let topics = target.topics else { return true }
+        let growth = topics.reduce(0) { $0 + $1.footprint } - group.logged.topics.values.reduce(0) { $0 + $1.footprint }
+        return state.memory.shard.admits(growth, for: group.name, by: nil)
+    }
+
     /// Gives a group that has lost its last member an empty target, so that its assignment epoch does not stay behind (KAFKA-20442).
     func clearTarget(of group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         let version = max(group.logged.metadataVersion, state.catalog.version)
@@ -140,6 +158,7 @@ package final class TargetPlanner {
         let draft = group.draft ?? .inherited(at: decision.now)
         target.fact = draft.fact(generation: target.epoch, members: group.members.count, at: decision)
         if target.epoch == group.logged.epoch { group.draft = nil }
+        table.watch.beginWait(of: group.name, at: decision.now)
         table.log(.target(target), of: group, &decision)
     }
 }

@@ -1,14 +1,41 @@
 package import KafkaProtocol
 
 /// The replicated state of a member of a consumer group (KIP-848).
-package struct ConsumerMember: Equatable, Sendable {
-    package internal(set) var id: String
-    package internal(set) var info: ConsumerMemberInfo
-    package internal(set) var progress = Reconciliation<GroupTopicPartition>()
+///
+/// It is an immutable class, so that a table of members is small and cheap to copy. Each assignment on a worker thread causes a copy.
+package final class ConsumerMember: Equatable, Sendable {
+    package let id: String
+    package let info: ConsumerMemberInfo
+    package let progress: Reconciliation<GroupTopicPartition>
     /// The member's part of the group's target assignment. Sorted.
-    package internal(set) var target: [GroupTopicPartition] = []
+    package let target: [GroupTopicPartition]
     /// A static member has left with epoch -2. It keeps its partitions for a successor until its session ends.
-    package internal(set) var isAway = false
+    package let isAway: Bool
+
+    init(
+        id: String, info: ConsumerMemberInfo, progress: Reconciliation<GroupTopicPartition> = Reconciliation(),
+        target: [GroupTopicPartition] = [], isAway: Bool = false
+    ) {
+        self.id = id
+        self.info = info
+        self.progress = progress
+        self.target = target
+        self.isAway = isAway
+    }
+
+    /// A copy in which the given fields are replaced.
+    func with(
+        id: String? = nil, info: ConsumerMemberInfo? = nil, progress: Reconciliation<GroupTopicPartition>? = nil,
+        target: [GroupTopicPartition]? = nil, isAway: Bool? = nil
+    ) -> ConsumerMember {
+        ConsumerMember(
+            id: id ?? self.id, info: info ?? self.info, progress: progress ?? self.progress, target: target ?? self.target,
+            isAway: isAway ?? self.isAway)
+    }
+
+    package static func == (a: ConsumerMember, b: ConsumerMember) -> Bool {
+        (a.id, a.info, a.progress, a.target, a.isAway) == (b.id, b.info, b.progress, b.target, b.isAway)
+    }
 }
 
 /// What a member has told the coordinator about itself.

@@ -50,17 +50,12 @@ package struct ConsumerMembership: Equatable, Sendable {
         // These replace the whole membership.
         case .begun, .ended: break
         case .member(let id, let info):
-            var member = take(id) ?? ConsumerMember(id: id, info: info)
-            member.info = info
-            insert(member)
+            insert(take(id)?.with(info: info) ?? ConsumerMember(id: id, info: info))
             emptySince = nil
         case .replaced(let old, let new):
-            guard members[new] == nil, var member = take(old) else { return }
-            member.id = new
-            member.progress = member.progress.vacated
-            member.isAway = false
-            insert(member)
-        case .progress(let id, let progress, let isAway): update(id) { ($0.progress, $0.isAway) = (progress, isAway) }
+            guard members[new] == nil, let member = take(old) else { return }
+            insert(member.with(id: new, progress: member.progress.vacated, isAway: false))
+        case .progress(let id, let progress, let isAway): update(id) { $0.with(progress: progress, isAway: isAway) }
         case .removed(let ids, let time):
             for id in ids { _ = take(id) }
             if members.isEmpty, emptySince == nil { emptySince = time }
@@ -74,8 +69,9 @@ package struct ConsumerMembership: Equatable, Sendable {
 
     /// The group must have no member with that id.
     mutating func insert(_ member: ConsumerMember) {
-        var member = member
-        member.info.subscription = index.shared(member.info.subscription)
+        var info = member.info
+        info.subscription = index.shared(info.subscription)
+        let member = member.with(info: info)
         index.countInfo(of: member, by: 1)
         index.countProgress(of: member, assignmentEpoch: assignmentEpoch, by: 1)
         members[member.id] = member
@@ -90,16 +86,16 @@ package struct ConsumerMembership: Equatable, Sendable {
     }
 
     /// - Parameter change: must leave the member's id and info alone.
-    private mutating func update(_ id: String, _ change: (inout ConsumerMember) -> Void) {
-        guard var member = members[id] else { return }
-        index.countProgress(of: member, assignmentEpoch: assignmentEpoch, by: -1)
-        change(&member)
+    private mutating func update(_ id: String, _ change: (ConsumerMember) -> ConsumerMember) {
+        guard let former = members[id] else { return }
+        let member = change(former)
+        index.countProgress(of: former, assignmentEpoch: assignmentEpoch, by: -1)
         index.countProgress(of: member, assignmentEpoch: assignmentEpoch, by: 1)
         members[id] = member
     }
 
     private mutating func install(_ target: ConsumerChange.Target) {
-        for change in target.members { update(change.member) { $0.target = change.partitions } }
+        for change in target.members { update(change.member) { $0.with(target: change.partitions) } }
         (assignmentEpoch, assignor, metadataVersion) = (target.epoch, target.assignor, target.metadataVersion)
         index.unsettled = members.unordered.count { !$0.isSettled(at: target.epoch) }
         if let list = target.topics { topics = Dictionary(list.map { ($0.id, $0) }, uniquingKeysWith: { $1 }) }
@@ -159,7 +155,8 @@ struct ConsumerIndex: Equatable, Sendable {
 
     fileprivate mutating func countProgress(of member: ConsumerMember, assignmentEpoch: Int32, by step: Int) {
         if !member.isSettled(at: assignmentEpoch) { unsettled += step }
-        let held = member.progress.assigned.count + member.progress.revoking.count
+        // A target reserves the memory that the member will need to hold it.
+        let held = max(member.target.count, member.progress.assigned.count + member.progress.revoking.count)
         footprint += step * (member.target.count * GroupTopicPartition.targetBytes + held * GroupTopicPartition.heldBytes)
     }
 }

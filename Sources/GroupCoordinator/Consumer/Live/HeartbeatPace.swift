@@ -13,10 +13,9 @@ package enum HeartbeatHolding: Sendable {
 /// Chooses a member's heartbeat interval, and how long its heartbeats are held open.
 ///
 /// A member learns of a change only from a response. A hold must end within the interval, and after an early response the client is silent
-/// for the rest of it. Both call for a short interval. It must also be steady, because Java logs each change and restarts its timer.
+/// for the rest of it. Both call for a short interval. It must also be steady, because Java logs each change and restarts its timer. It
+/// therefore grows only by doubling, when the core's heartbeats would exceed `GroupLimits.heartbeatRateMax`.
 struct HeartbeatPace {
-    /// The interval doubles as often as a shard's members double beyond this number, which bounds the shard's heartbeats per second.
-    private static let membersAtFullPace = 128
     private static let backoffMax = 3
     private static let backoffRemembered: Duration = .seconds(600)
 
@@ -28,9 +27,11 @@ struct HeartbeatPace {
     /// The interval in the last response; nil if this coordinator has sent none.
     private(set) var told: Duration?
 
-    /// - Parameter isReconnected: the member's last heartbeat came on another connection.
+    /// - Parameters:
+    ///   - isReconnected: the member's last heartbeat came on another connection.
+    ///   - crowd: the members that share half of the core's heartbeat rate (``HeartbeatLoad``).
     mutating func noteHeartbeat(
-        of holding: HeartbeatHolding, isReconnected: Bool, shardMembers: Int, _ timing: ConsumerTiming, _ limits: GroupLimits,
+        of holding: HeartbeatHolding, isReconnected: Bool, crowd: Int, _ timing: ConsumerTiming, _ limits: GroupLimits,
         at now: Instant
     ) {
         self.holding = holding
@@ -43,10 +44,15 @@ struct HeartbeatPace {
         // A session must outlast several intervals, even if a group has lowered only its session timeout.
         let configured = timing.heartbeatInterval < timing.sessionTimeout ? timing.heartbeatInterval : timing.sessionTimeout / 3
         guard holding != .untested else { return interval = configured }
-        let crowding = Int.bitWidth - (max(0, shardMembers - 1) / Self.membersAtFullPace).leadingZeroBitCount
-        let paced = limits.heartbeatPause * (3 << min(max(crowding, backoff?.doublings ?? 0), 8))
-        interval = min(configured, paced, max(limits.heartbeatHoldMax + limits.heartbeatPause, limits.heartbeatPause * 3))
+        let needed = min(configured, .milliseconds(2000 * crowd / max(1, limits.heartbeatRateMax)))
+        var paced = max(limits.heartbeatPause, .milliseconds(1)) * (3 << (backoff?.doublings ?? 0))
+        while paced < needed { paced *= 2 }
+        interval = min(configured, paced)
     }
+
+    /// Whether the member should get partitions that become free within a moment of each other in one response. Java needs a poll for each
+    /// assignment, and cannot hear of the next one before it.
+    var gathersGains: Bool { holding == .waits }
 
     /// The interval for a response, in milliseconds.
     mutating func tell() -> Int32 {

@@ -76,6 +76,15 @@ struct ConsumerReporter {
         return description
     }
 
+    /// The topics of the target, and those that members have yet to give up. In no order.
+    func assignedTopics(of logged: ConsumerMembership) -> [String] {
+        var leaving: Set<KafkaUUID> = []
+        for member in logged.members.unordered where !member.isSettled(at: logged.assignmentEpoch) {
+            for holding in member.progress.holdings where logged.topics[holding.item.topic] == nil { leaving.insert(holding.item.topic) }
+        }
+        return logged.topics.values.map(\.name) + leaving.compactMap(state.catalog.name(ofTopic:))
+    }
+
     func inspect(_ name: String, _ logged: ConsumerMembership, at now: Instant) -> GroupInspection {
         var inspection = GroupInspection(
             group: name, state: logged.state.rawValue, generation: logged.epoch, protocolType: ConsumerProtocolBytes.protocolType,

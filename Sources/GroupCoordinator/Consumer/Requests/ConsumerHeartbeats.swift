@@ -160,8 +160,8 @@ package final class ConsumerHeartbeats {
         member.touch(from: client, session: timing.sessionTimeout, at: now)
         table.armExpiry(of: member, in: group)
         member.pace.noteHeartbeat(
-            of: client.holding, isReconnected: isOnOtherConnection && former != nil, shardMembers: table.memberCount, timing, state.limits,
-            at: now)
+            of: client.holding, isReconnected: isOnOtherConnection && former != nil,
+            crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits, at: now)
         var open = OpenHeartbeat(
             reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
         guard !isRepeat else {
@@ -193,6 +193,11 @@ package final class ConsumerHeartbeats {
 
     /// Lets the member take its next step. Responds if there is something to report, and otherwise holds the heartbeat if it may.
     private func proceed(with open: OpenHeartbeat, of member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
+        if let end = gatheringEnd(of: open, of: member, in: group, at: decision.now) {
+            var open = open
+            (open.owned, open.holdUntil, member.isAcknowledged) = (nil, end, true)
+            return table.hold(.consumer(open), of: member, in: group, until: end)
+        }
         let before = group.logged(member).progress
         reconciler.advance(member, in: group, owned: open.owned, &decision)
         let logged = group.logged(member)
@@ -210,6 +215,19 @@ package final class ConsumerHeartbeats {
         // It owns its assignment, so the list is not needed any more.
         open.owned = nil
         table.hold(.consumer(open), of: member, in: group, until: end)
+    }
+
+    /// If only some of the partitions that the member waits for are free, until when its heartbeat waits for the others; else nil.
+    private func gatheringEnd(of open: OpenHeartbeat, of member: LiveConsumer, in group: LiveConsumerGroup, at now: Instant) -> Instant? {
+        guard member.pace.gathersGains, !open.wantsAssignment, let end = open.holdUntil, end > now else { return nil }
+        let logged = group.logged(member)
+        let progress = logged.progress
+        guard progress.assigned.count < logged.target.count, progress.revoking.isEmpty, progress.epoch == group.logged.epoch,
+            open.owned.map(progress.isAssignment) ?? member.isAcknowledged
+        else { return nil }
+        let awaited = progress.awaited(of: logged.target)
+        let held = awaited.count(where: group.heldPartitions.contains)
+        return held > 0 && held < awaited.count ? min(end, now + state.limits.heartbeatPause) : nil
     }
 
     private func respond(

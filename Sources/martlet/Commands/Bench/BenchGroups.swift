@@ -12,11 +12,15 @@ struct BenchGroups: AsyncParsableCommand {
             With --protocol consumer, Martlet holds the heartbeats of known clients open, and "heartbeatMs" includes that time. To \
             measure immediate responses, name an unknown client with --software.
 
+            --bystanders adds groups of one member on a thread of their own. "bystanderHeartbeatMs" is their heartbeat latency while the \
+            other groups start, while they rest, and during the rebalances of --changes.
+
             EXAMPLES
               martlet bench groups --members 1000 --groups 100 --server-pid PID
               martlet bench groups --members 0 --offset-groups 10000 --offsets 50000
               martlet bench groups --members 300 --groups 100 --heartbeat 100 --seconds 30
               martlet bench groups --protocol consumer --members 1000 --groups 100 --software other/1
+              martlet bench groups --protocol consumer --members 5000 --groups 1 --partitions 10000 --bystanders 100 --changes 10
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -27,6 +31,8 @@ struct BenchGroups: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Heartbeat interval of the classic protocol. Default: 3000.", valueName: "ms")) var heartbeat: Int?
     @Option(help: ArgumentHelp("Session timeout of the classic protocol. Default: 45000.", valueName: "ms")) var sessionTimeout: Int?
     @Option(help: ArgumentHelp("How long heartbeats are measured.", valueName: "seconds")) var seconds = 10.0
+    @Option(help: "How often a member of the first group rejoins at the end, which rebalances that group.") var changes = 0
+    @Option(help: "Further groups that only measure the latency of their heartbeats.") var bystanders = 0
     @Option(help: "Groups without members to commit offsets for before the run.") var offsetGroups = 0
     @Option(help: "Total number of committed offsets in those groups.") var offsets = 0
     @Option(help: "Number of ListGroups requests to time.") var lists = 5
@@ -50,6 +56,7 @@ struct BenchGroups: AsyncParsableCommand {
         if let heartbeat { options.heartbeatInterval = .milliseconds(heartbeat) }
         if let sessionTimeout { options.sessionTimeout = .milliseconds(sessionTimeout) }
         options.measured = .seconds(max(0, seconds))
+        (options.changes, options.bystanders) = (changes, bystanders)
         options.offsetGroups = offsetGroups
         options.offsets = offsets
         options.lists = lists

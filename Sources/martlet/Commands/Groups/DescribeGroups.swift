@@ -8,7 +8,8 @@ struct DescribeGroups: AsyncParsableCommand {
         discussion: """
             LAG counts the records that exist and have not been read, so it is never negative. Unread records that retention has \
             deleted are shown next to it as "lost". In a group of the consumer protocol (KIP-848), a member that has not reached its \
-            target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for.
+            target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for. \
+            Subscriptions that match no topic are listed after the members.
 
             EXAMPLES
               martlet groups describe orders-app
@@ -72,6 +73,8 @@ struct DescribeGroups: AsyncParsableCommand {
         var lag: Int64?
         /// The partitions in which a transaction blocks `read_committed` consumers.
         var heldBack: [HeldBack]?
+        /// The subscriptions that match no topic; nil if there are none.
+        var unmatched: [UnmatchedSubscription]?
     }
 
     func validate() throws {
@@ -86,11 +89,13 @@ struct DescribeGroups: AsyncParsableCommand {
                 let lags = membersOnly ? nil : try await lags(of: group, client)
                 let ends = (lags ?? []).compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
                 let heldBack = try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
+                let unmatched = UnmatchedSubscription.all(of: group)
                 let description = Description(
                     group: group.id, state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor,
                     generation: group.generation, assignmentEpoch: group.assignmentEpoch, coordinator: group.coordinator,
                     members: offsetsOnly ? nil : group.members.map(Member.init),
-                    partitions: lags, lag: lags.flatMap(PartitionLag.sum), heldBack: heldBack.isEmpty ? nil : heldBack)
+                    partitions: lags, lag: lags.flatMap(PartitionLag.sum), heldBack: heldBack.isEmpty ? nil : heldBack,
+                    unmatched: unmatched.isEmpty ? nil : unmatched)
                 switch output {
                 case .json: try Console.json(description)
                 case .table: show(description)
@@ -130,6 +135,7 @@ struct DescribeGroups: AsyncParsableCommand {
             if members.isEmpty { Console.line("  (no members)") }
             for member in members { show(member, protocolType: description.protocolType) }
         }
+        for unmatched in description.unmatched ?? [] { Console.line("  \(unmatched.text)") }
         guard let partitions = description.partitions else { return }
         if partitions.isEmpty { return Console.line("  (no committed offsets)") }
         Console.table(

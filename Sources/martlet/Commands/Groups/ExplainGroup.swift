@@ -35,6 +35,8 @@ struct ExplainGroup: AsyncParsableCommand {
         var advice: [String]
         /// For each member that has yet to revoke partitions, those partitions by topic; nil in a classic group.
         var revoking: [String: PartitionsByTopic]?
+        /// The subscriptions that match no topic; nil if there are none.
+        var unmatched: [UnmatchedSubscription]?
     }
 
     func validate() throws {
@@ -52,10 +54,12 @@ struct ExplainGroup: AsyncParsableCommand {
             }
             let stories = Array(all.suffix(last ?? all.count))
             let revoking = group.members.filter { !$0.revoking.isEmpty }.map { ($0.id, PartitionsByTopic($0.revoking)) }
+            let unmatched = UnmatchedSubscription.all(of: group)
             let explanation = Explanation(
                 group: group.id, state: group.state, type: group.type, generation: group.generation, members: group.members.count,
                 coordinator: group.coordinator, rebalances: stories, advice: RebalanceStory.advice(for: all),
-                revoking: group.type == "consumer" ? Dictionary(revoking) { first, _ in first } : nil)
+                revoking: group.type == "consumer" ? Dictionary(revoking) { first, _ in first } : nil,
+                unmatched: unmatched.isEmpty ? nil : unmatched)
             switch output {
             case .json: try Console.json(explanation)
             case .table: show(explanation)
@@ -72,6 +76,7 @@ struct ExplainGroup: AsyncParsableCommand {
         for (member, partitions) in (explanation.revoking ?? [:]).sorted(by: { $0.key < $1.key }) {
             Console.line("  \(member) has yet to revoke \(partitions)")
         }
+        for unmatched in explanation.unmatched ?? [] { Console.line("  \(unmatched.text)") }
         for advice in explanation.advice { Console.line(advice) }
     }
 }
