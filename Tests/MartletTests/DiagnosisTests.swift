@@ -163,15 +163,15 @@ struct DiagnosisTests {
     @Test func nodesBehindOneAddressOnAnOrdinaryListenerAreFoundWhicheverNodesRespond() {
         let balancer = BrokerAddress(host: "balancer.example.com", port: 9092)
         for picks in Int32(0)..<27 {
-            let facts = facts { facts in
+            let shared = facts { facts in
                 for index in 0..<3 { facts.view?.brokers[index].address = balancer }
                 facts.nodes = [1: answer(picks % 3 + 1), 2: answer(picks / 3 % 3 + 1), 3: answer(picks / 9 + 1)]
             }
-            let findings = Diagnosis(facts).findings
+            let findings = Diagnosis(shared).findings
             #expect(findings.map(\.kind) == [.sharedAddress])
             #expect(findings.first?.advice.contains("single.address.listeners") == true)
             // `martlet cluster status` uses the same survey.
-            #expect(facts.view.map { ClusterReport(facts.survey(of: $0)).problems.isEmpty } == false)
+            #expect(shared.view.map { ClusterReport(shared.survey(of: $0)).problems.isEmpty } == false)
         }
     }
 
@@ -199,6 +199,7 @@ struct DiagnosisTests {
         let one = Diagnosis(single([member(2), member(2)]))
         #expect(one.isWell && one.note?.contains("node 1, 3 were not checked") == true)
         #expect(kinds(single([member(1, hears: [2]), member(2, hears: [1])])) == [.nodeDown])
+        #expect(kinds(single([member(1, hears: [2]), member(2), member(3)])) == [.nodesApart])
         #expect(kinds(single([member(1), .failed(.refused)])) == [.refused])
         #expect(kinds(single([member(1), answer(2) { $0.clusterID = "d" }])) == [.otherCluster])
     }

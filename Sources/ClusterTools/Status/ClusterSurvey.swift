@@ -99,6 +99,9 @@ struct ClusterSurvey {
     }
 
     private func contact(with node: Int32) -> HealthFacts.Node.Contact {
+        if view.isSingleAddress {
+            return bootstrapAccounts.contains(where: { $0.node == node && otherCluster(of: $0) == nil }) ? .responds : .notTried
+        }
         guard let address = view.broker(node)?.address, let response = responses[node] else { return .notTried }
         func leads(to other: String) -> HealthFacts.Node.Contact { .leadsElsewhere(address: "\(address)", to: other) }
         switch response {
