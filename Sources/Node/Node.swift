@@ -100,7 +100,7 @@ package final class Node: Sendable {
         gateway = GatewayShared(
             node: configuration.id, environment: environment, limits: configuration.limits, metadata: MetadataCell(),
             leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, sync: sync,
-            peerClient: peerClient,
+            peerClient: peerClient, peers: peers,
             staticConfigs: configuration.settings, logins: configuration.logins, authorization: configuration.authorization,
             security: configuration.security,
             health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)

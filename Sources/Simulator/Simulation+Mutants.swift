@@ -65,6 +65,12 @@ extension Simulation {
             profile.partitions = 1
             profile.consumers = 6
             profile.traffic = .none
+        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost:
+            profile.resize(to: 3)
+            profile.traffic = .none
+            profile.traffic.guests = mutant == .forwardedPrincipalLost ? 1 : 0
+            (profile.wireClients, profile.faultPause, profile.syncMax) = (6, .milliseconds(500), .milliseconds(20))
+            profile.useSingleAddress(seed: 2)
         case .conflictKept:
             profile.resize(to: 3)
             profile.faultPause = .milliseconds(500)

@@ -12,6 +12,8 @@ package struct Simulation: Sendable {
     package var mutant: Mutant?
     /// The number of nodes; nil lets the seed decide.
     package var nodes: Int?
+    /// Whether the clients use a single-address listener. In one seed in thirteen they do anyway.
+    package var hasSingleAddress = false
     /// Receives every line of the trace.
     package var printer: (@Sendable (String) -> Void)?
 
@@ -44,6 +46,7 @@ package struct Simulation: Sendable {
         let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace) { profile in
             Self.weather(for: mutant, &profile)
             if let nodes { profile.resize(to: nodes) }
+            if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }

@@ -37,7 +37,7 @@ struct DescribeClusterHandler: RequestHandler {
         default: return Self.refuse(.unsupportedEndpointType, "Unsupported endpoint type \(message.endpointType)", request)
         }
         response.clusterId = "\(cluster.metadata.clusterID)"
-        response.controllerId = cluster.listedController
+        response.controllerId = cluster.controller(listedFor: request)
         response.brokers = cluster.nodes(listedFor: request, withAbsent: message.includeFencedBrokers).map { node in
             .with {
                 $0.brokerId = node.record.id.rawValue

@@ -89,7 +89,7 @@ struct DescribeConfigsHandler: RequestHandler {
         case .broker:
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             // Only the node itself knows its static settings.
-            guard NodeID(id) == node else {
+            guard NodeID(id) == node || NodeID(id) == .singleAddress && shared.hasSingleAddressListeners else {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }

@@ -87,7 +87,18 @@ package struct ClusterReport: Encodable, Equatable {
         (topics, partitions) = (view.topics.count, facts.partitions.count)
         (withoutLeader, withoutMajority, underReplicated) = ([], [], [])
         shardsLacking = facts.shardsUnderReplicated
-        var nodes = Dictionary(uniqueKeysWithValues: view.brokers.map { ($0.id, Node($0, survey, facts)) })
+        var brokers = view.brokers
+        if view.isSingleAddress {
+            // The nodes share the broker's address, and it hides which of them lead.
+            brokers = facts.nodes.map { node in
+                var broker = view.brokers[0]
+                broker.id = node.id.rawValue
+                return broker
+            }
+            let hidden = "a single-address listener does not show the controller, the leaders or the racks"
+            note = note.map { "\($0); \(hidden)" } ?? hidden
+        }
+        var nodes = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, Node($0, survey, facts)) })
         var unknown: Set<Int32> = []
         for partition in facts.partitions {
             let place = Partition(

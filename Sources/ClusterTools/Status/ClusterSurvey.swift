@@ -128,11 +128,6 @@ struct ClusterSurvey {
     }
 }
 
-extension ClusterView {
-    /// Whether this view comes from a single-address listener, which presents the whole cluster as one broker.
-    var isSingleAddress: Bool { brokers.count == 1 && brokers[0].id == NodeID.singleAddress.rawValue }
-}
-
 extension NodeReport {
     fileprivate init(_ account: NodeAccount) {
         self.init(peers: account.hears?.map { NodeID($0) })

@@ -8,7 +8,7 @@ extension KafkaClient {
     package func report() async throws(KafkaClientError) -> ClusterReport {
         let view = try await retrying { () async throws(KafkaClientError) in try await self.wholeCluster() }
         var survey = ClusterSurvey(view: view, now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)))
-        for broker in view.brokers {
+        for broker in view.brokers where !view.isSingleAddress {
             do throws(KafkaClientError) {
                 survey.responses[broker.id] = .account(try await connection(to: .node(broker.id)).account())
             } catch {
@@ -16,12 +16,13 @@ extension KafkaClient {
             }
         }
         if survey.accounts.isEmpty {
-            // No advertised address works, so only the bootstrap node can say whether the nodes are running.
+            // No advertised address leads to a known node, so only the bootstrap node can say whether the nodes are running.
             survey.bootstrapAccounts = [try await connection(to: .any).account()]
         }
         survey.legacyStates = await states(of: survey.legacyNodes)
         var report = ClusterReport(survey)
-        if let node = report.nodes.first(where: { $0.problem == nil })?.id { await addFeatureLevels(&report, asking: node) }
+        let reachable = view.isSingleAddress ? view.controller : report.nodes.first(where: { $0.problem == nil })?.id
+        if let node = reachable { await addFeatureLevels(&report, asking: node) }
         return report
     }
 

@@ -22,6 +22,8 @@ package final class Connection {
     /// The client's address, for logs and DescribeGroups.
     package let remote: String
     package let listener: ListenerName
+    /// Whether the connection is a channel from an entry node, which has authenticated the client and charges its quotas.
+    package let isForwarded: Bool
     /// Set by authentication.
     package var principal: Principal = .anonymous { didSet { identifyClient() } }
     /// Set by ApiVersions v3 and later (KIP-511); nil for older clients.
@@ -34,6 +36,8 @@ package final class Connection {
     var produces = ConnectionProduces()
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?
+    /// Set while a connection of a single-address listener is open.
+    var forwarding: ForwardingSession?
     var rates = RequestRates()
 
     let coreConnections: CoreConnections
@@ -54,17 +58,19 @@ package final class Connection {
     private var answerBytesCounted = 0
 
     init(
-        id: ConnectionID, remote: String, listener: ListenerName, coreConnections: CoreConnections, output: any ConnectionOutput,
+        id: ConnectionID, remote: String, listener: ListenerName, isForwarded: Bool, coreConnections: CoreConnections,
+        output: any ConnectionOutput,
         at now: Instant
     ) {
         self.id = id
         self.remote = remote
         self.listener = listener
+        self.isForwarded = isForwarded
         self.coreConnections = coreConnections
         self.output = BufferedOutput(output)
         openedAt = now
         lastReceived = now
-        memory = ConnectionMemory(coreConnections.budget, id: id, client: .unauthenticated)
+        memory = ConnectionMemory(coreConnections.budget, id: id, client: .unauthenticated, isAdmitted: isForwarded)
     }
 
     /// False once either side has closed the connection. Later responses are dropped.
@@ -107,7 +113,7 @@ package final class Connection {
         guard acceptsRequests else { return }
         lastReceived = now
         counters.bytesIn &+= UInt64(bytes.readableBytes)
-        coreConnections.traffic.bytesIn &+= UInt64(bytes.readableBytes)
+        if !isForwarded { coreConnections.traffic.bytesIn &+= UInt64(bytes.readableBytes) }
         splitter.append(bytes)
         // While paused, only buffer the bytes. They are split into requests on resuming.
         guard !isPaused else { return holdLateRead(bytes.readableBytes) }
@@ -254,7 +260,7 @@ extension Connection {
 
     private func emit(_ answer: WireOutput) {
         counters.bytesOut &+= UInt64(answer.count)
-        coreConnections.traffic.bytesOut &+= UInt64(answer.count)
+        if !isForwarded { coreConnections.traffic.bytesOut &+= UInt64(answer.count) }
         output.write(answer)
         coreConnections.flushSoon(self)
     }
@@ -342,7 +348,7 @@ extension Connection {
         if memory.inspectFrame(isClientsTurn: !isPaused || !output.isWritable) { return close(.slowFrame) }
         if authentication.isPending, now - openedAt > limits.handshakeMax { return close(.authenticationTimeout) }
         if answers.count == 0 {
-            if let idleMax = limits.idleMax, quiet > idleMax, !quotas.isThrottled { return close(.idle) }
+            if let idleMax = limits.idleMax, quiet > idleMax, !isForwarded, !quotas.isThrottled { return close(.idle) }
             answers.trim()
         }
     }

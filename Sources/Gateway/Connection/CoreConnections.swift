@@ -21,7 +21,7 @@ package final class CoreConnections {
     package let budget: NodeBudget
     /// Must outlive this object.
     unowned let server: any RequestServer
-    private let environment: any NodeEnvironment
+    let environment: any NodeEnvironment
 
     /// Memory held by unsent responses: those that wait for earlier ones, and large ones that were written to sockets.
     package var answerBytes = 0
@@ -83,16 +83,18 @@ package final class CoreConnections {
 
     /// Registers a connection that was accepted on this core.
     package func open(
-        remote: String, listener: ListenerName, principal: Principal = .anonymous, output: any ConnectionOutput, at now: Instant
+        remote: String, listener: ListenerName, principal: Principal = .anonymous, isForwarded: Bool = false, output: any ConnectionOutput,
+        at now: Instant
     ) -> Connection {
         let id = ConnectionID(core: core, serial: nextSerial)
         nextSerial += 1
-        let connection = Connection(id: id, remote: remote, listener: listener, coreConnections: self, output: output, at: now)
+        let connection = Connection(
+            id: id, remote: remote, listener: listener, isForwarded: isForwarded, coreConnections: self, output: output, at: now)
         connection.principal = principal
         connection.index = all.count
         all.append(connection)
         byID[id] = connection
-        traffic.opened += 1
+        if !isForwarded { traffic.opened += 1 }
         if nextInspection == .distantFuture {
             nextInspection = now + inspectionInterval
             // The core must learn of the new deadline.
@@ -195,7 +197,7 @@ extension CoreConnections {
             last.index = connection.index
             all[connection.index] = last
         }
-        traffic.closed[reason.kind, default: 0] += 1
+        if !connection.isForwarded { traffic.closed[reason.kind, default: 0] += 1 }
         if reason.logLevel == .debug {
             environment.log(.debug, "client \(connection.remote) (connection \(connection.id)): \(reason)")
         } else {

@@ -42,8 +42,10 @@ extension Request {
         guard connection.isOpen else { return }
         let connections = connection.coreConnections
         do {
-            let frame = try message.frame(correlationId: correlationID, version: version, with: &connections.writer)
-            connections.meter.answered(apiKey, receivedAt: receivedAt, error: connections.writer.firstError)
+            let id = connection.isForwarded && context.isInDoubt ? ForwardingChannel.correlationInDoubt : correlationID
+            let frame = try message.frame(correlationId: id, version: version, with: &connections.writer)
+            // The entry node counts a forwarded request.
+            if !connection.isForwarded { connections.meter.answered(apiKey, receivedAt: receivedAt, error: connections.writer.firstError) }
             if context.hasRefusedWork {
                 connections.report(
                     .oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")

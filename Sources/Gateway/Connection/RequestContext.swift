@@ -14,6 +14,8 @@ package final class RequestContext {
     /// Whether the request exceeded its work limit.
     private(set) var hasRefusedWork = false
     var refusedNames = RefusedNames()
+    /// Whether a part of the request may have taken effect although its error code says that this node does not lead.
+    var isInDoubt = false
     private let workMax: Int
     private var workLeft: Int
     private var answerBytesLeft: Int

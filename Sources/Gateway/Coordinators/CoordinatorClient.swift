@@ -91,7 +91,10 @@ package final class CoordinatorClient: CorePart {
         on(
             shared.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
-                guard case .failure(.notCoordinator(let leader)) = result else { return done(result) }
+                guard case .failure(.notCoordinator(let leader)) = result else {
+                    if case .failure = result { request?.context.isInDoubt = true }
+                    return done(result)
+                }
                 if let leader, leader != shared.node { return done(result) }
                 let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
                 guard runtime.now < deadline, request?.connection.isOpen ?? true else { return done(result) }

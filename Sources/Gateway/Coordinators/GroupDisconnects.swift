@@ -67,7 +67,9 @@ final class GroupDisconnects {
         let session = connection.groupSession
         connection.groupSession = nil
         let now = runtime.now
-        if reason.isByClient, session?.members.isEmpty ?? true { clientTracer.noteClose(of: connection, at: now) }
+        // A client's connection and its channels to other nodes must count as one connection.
+        let hadMembers = connection.forwarding?.carriesMembers ?? !(session?.members.isEmpty ?? true)
+        if reason.isByClient, !hadMembers, !connection.isForwarded { clientTracer.noteClose(of: connection, at: now) }
         if let held = session?.held { releaseHeartbeat(of: held.member) }
         guard let session, !session.members.isEmpty else { return }
         memberConnectionCount -= 1

@@ -39,6 +39,13 @@ package final class CoreRuntime {
         return next
     }
 
+    /// Makes sure that a turn ends soon. Does nothing during a turn.
+    func requestTurn() {
+        guard let turnBy, turnBy > .origin else { return }
+        self.turnBy = .origin
+        environment.cores.wake(core: index)
+    }
+
     // MARK: - Timers
 
     /// Runs `action` in the first turn at or after `deadline`.

@@ -38,11 +38,14 @@ package final class GatewayCore {
     package let transactionParticipants: TransactionParticipants
 
     package let fetchWaits = FetchWaits()
-    // These two need `connections`, which needs `self`.
+    // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(runtime: runtime, shared: shared, connections: connections)
     private(set) lazy var disconnects = GroupDisconnects(
         runtime: runtime, shared: shared, coordinatorClient: coordinatorClient, clientTracer: clientTracer)
 
+    package private(set) lazy var forwardingLinks = ForwardingLinks(runtime: runtime, shared: shared, connections: connections)
+    private lazy var forwarder = Forwarder(
+        runtime: runtime, shared: shared, cluster: cluster, links: forwardingLinks, decodingLimits: decodingLimits)
     let router: Router
     /// Indexed by API key.
     private var handlers: [(any RequestHandler)?] = []
@@ -105,7 +108,9 @@ package final class GatewayCore {
     /// - Returns: when the next turn is due at the latest.
     package func endTurn(at now: Instant) -> Instant? {
         leaderWaits.checkLeaders()
-        return runtime.endTurn(nextBy: connections.endTurn(at: now))
+        let deadline = connections.endTurn(at: now)
+        forwardingLinks.flush()
+        return runtime.endTurn(nextBy: deadline)
     }
 
     /// Begins to stop: reads no further requests, responds to long polls, and closes each connection after its last response.
@@ -137,7 +142,7 @@ extension GatewayCore: RequestServer, RequestStarter {
         if !isCharged { quotas.chargeArrival(of: request) }
         let start = request.context.quotas.map { _ in runtime.now }
         guard let handler = handlers[Int(request.apiKey.rawValue)] else { violated("the connection must reject unsupported APIs") }
-        if !shared.recovery.intercepts(request, on: shared.node) {
+        if !shared.recovery.intercepts(request, on: shared.node), !forwarder.forward(request) {
             handler.serve(request, limits: decodingLimits, accessControl: accessControl)
         }
         if let start { quotas.chargeTime(of: request, since: start) }
@@ -157,6 +162,8 @@ extension GatewayCore: RequestServer, RequestStarter {
     package func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { router.versions(of: apiKey) }
 
     package func connectionOpened(_ connection: Connection) {
+        guard !connection.isForwarded else { return }
+        if shared.isSingleAddress(connection.listener) { connection.forwarding = ForwardingSession(connection, forwarder: forwarder) }
         authenticator.connectionOpened(connection)
         if !quotas.admit(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
@@ -164,5 +171,6 @@ extension GatewayCore: RequestServer, RequestStarter {
     package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
         disconnects.connectionClosed(connection, reason)
+        connection.forwarding.take()?.connectionClosed(reason)
     }
 }

@@ -18,6 +18,8 @@ package final class GatewayShared: Sendable {
     /// The liveness of the other nodes, as seen from this one.
     package let nodes: PeerTable
     package let peerClient: any PeerClient
+    /// Carries forwarded requests and their responses.
+    let peers: any PeerLinks
     /// The node's static settings (Kafka's names), as given at start.
     package let staticConfigs: [String: String]
     package let certificates = NodeCertificates()
@@ -51,6 +53,7 @@ package final class GatewayShared: Sendable {
     package init(
         node: NodeID, environment: any NodeEnvironment, limits: Limits, metadata: MetadataCell, leaders: LeaderTable,
         nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(), peerClient: any PeerClient = DetachedPeerClient(),
+        peers: any PeerLinks = NoPeers(),
         staticConfigs: [String: String],
         logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         health: NodeHealth = NodeHealth(), mutant: Mutant? = nil
@@ -63,6 +66,7 @@ package final class GatewayShared: Sendable {
         self.nodes = nodes
         self.sync = sync
         self.peerClient = peerClient
+        self.peers = peers
         self.staticConfigs = staticConfigs
         self.logins = logins
         self.singleAddressListeners = Set(
@@ -88,6 +92,8 @@ package final class GatewayShared: Sendable {
     private static func quotaWindow(_ settings: [String: String]) -> Duration {
         BrokerConfigs.quotaWindowSize.value(in: settings) * max(1, BrokerConfigs.quotaWindowNum.value(in: settings) - 1)
     }
+
+    package var hasSingleAddressListeners: Bool { !singleAddressListeners.isEmpty }
 
     /// Whether this node serves every request that arrives on the listener, and forwards it where needed.
     package func isSingleAddress(_ listener: ListenerName) -> Bool { singleAddressListeners.contains(listener) }

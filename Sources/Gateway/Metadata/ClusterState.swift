@@ -43,10 +43,12 @@ package final class ClusterState {
     /// Whether the cluster has the feature level of the consumer protocol, or is about to reach it. A client asks for the API versions once
     /// for each connection, and fails for good without ConsumerGroupHeartbeat. A node without endpoints has not registered its features
     /// yet, because the cluster is still bootstrapping.
-    var expectsConsumerProtocol: Bool {
+    var expectsConsumerProtocol: Bool { expects(.consumerProtocol) }
+
+    /// Whether the cluster has a feature level, or is about to reach it.
+    func expects(_ level: FeatureLevel) -> Bool {
         let image = metadata
-        return image.featureLevel >= .consumerProtocol
-            || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(.consumerProtocol) }
+        return image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
     }
 
     func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
@@ -69,14 +71,25 @@ package final class ClusterState {
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(shared.nodes.absent) }
 
     /// The controller's id for a response; -1 if there is no controller among the listed nodes.
-    package var listedController: Int32 {
+    package func controller(listedFor request: Request) -> Int32 {
+        if shared.isSingleAddress(request.context.listener) { return NodeID.singleAddress.rawValue }
         guard let node = shared.leaders.leader(of: .metadata)?.node, !unlistedNodes.contains(node) else { return -1 }
         return node.rawValue
+    }
+
+    /// The one broker that a single-address listener lists, at this node's advertised address. Nil on other listeners.
+    func singleBroker(for request: Request) -> ListedNode? {
+        guard shared.isSingleAddress(request.context.listener), var record = metadata.nodes[shared.node],
+            let endpoint = record.endpoint(listener: request.context.listener.rawValue)
+        else { return nil }
+        (record.id, record.rack) = (.singleAddress, nil)
+        return ListedNode(record: record, endpoint: endpoint, isAbsent: false)
     }
 
     /// The nodes that have the request's listener, in order of id.
     /// - Parameter withAbsent: whether to include nodes that would not respond, as administrators need.
     package func nodes(listedFor request: Request, withAbsent: Bool = false) -> [ListedNode] {
+        if let broker = singleBroker(for: request) { return [broker] }
         let absent = unlistedNodes
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in

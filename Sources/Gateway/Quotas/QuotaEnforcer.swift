@@ -96,7 +96,7 @@ package final class QuotaEnforcer {
 
     private func quotas(of request: Request) -> ClientQuotas? {
         let (metadata, connection) = (cluster.metadata, request.connection)
-        guard !metadata.quotas.isEmpty else { return nil }
+        guard !metadata.quotas.isEmpty, !connection.isForwarded else { return nil }
         let clientID = request.clientID ?? ""
         if let known = connection.quotas.cached, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
             known.clientID.hasSameBytes(as: clientID)

@@ -5,6 +5,9 @@ import Synchronization
 struct ConnectionMemory {
     private let budget: NodeBudget
     private let id: ConnectionID
+    /// Whether an entry node has admitted the requests within its own budget. They are charged here too, and so keep this node's own
+    /// clients waiting. They never wait themselves: two nodes with full budgets would wait for each other.
+    private let isAdmitted: Bool
     private(set) var share: ClientShare
     /// Bytes of its in-flight requests.
     private var taken = 0
@@ -17,7 +20,8 @@ struct ConnectionMemory {
     /// Whether other frames waited for this one at the last inspection.
     private var wasBlocking = false
 
-    init(_ budget: NodeBudget, id: ConnectionID, client: ClientKey) {
+    init(_ budget: NodeBudget, id: ConnectionID, client: ClientKey, isAdmitted: Bool = false) {
+        self.isAdmitted = isAdmitted
         self.budget = budget
         self.id = id
         share = budget.join(client)
@@ -44,10 +48,11 @@ struct ConnectionMemory {
     var holdsQuarterOfBudget: Bool { share.bytes.load(ordering: .relaxed) >= budget.bytesMax / 4 }
 
     /// Whether the connection may continue reading.
-    var hasRoom: Bool { !waitsForFrameMemory && (budget.hasRoom || budget.hasReserve(for: share, length: frameLength)) }
+    var hasRoom: Bool { isAdmitted || !waitsForFrameMemory && (budget.hasRoom || budget.hasReserve(for: share, length: frameLength)) }
 
     /// Whether a paused connection may resume.
     mutating func isRelieved() -> Bool {
+        if isAdmitted { return true }
         if waitsForFrameMemory { verdict = budget.holdFrame(frameBytes, of: frameLength, on: id, for: share) }
         return !waitsForFrameMemory && (budget.isRelieved || budget.hasReserve(for: share, length: frameLength))
     }

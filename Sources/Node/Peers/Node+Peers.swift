@@ -35,7 +35,7 @@ extension Node {
             for note in leaders { gateway.leaders.announce(note.group, LeaderTable.Leader(node: note.leader, term: note.term)) }
         case .request(let number, let bytes): handleRequest(bytes, number: number, from: peer)
         case .answer(let number, let bytes): handleResponse(bytes, number: number)
-        case .forwarded: break
+        case .forwarded(let packet): gateway.receive(packet, from: peer)
         }
     }
 
@@ -88,6 +88,8 @@ extension Node {
         environment.log(.warning, "node \(peer) is unresponsive: the Raft groups that it led elect new leaders")
         for inbox in replicationInboxes { inbox.post { $0.peerLost(peer) } }
         peerRequests.failCalls(to: peer)
+        guard gateway.hasSingleAddressListeners else { return }
+        for inbox in gateway.inboxes { inbox.post { $0.forwardingLinks.peerLost(peer) } }
     }
 
     /// The home core. It owns the metadata group, and runs the services that a node has only once, such as the peer heartbeats.

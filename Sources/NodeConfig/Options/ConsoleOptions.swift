@@ -1,3 +1,4 @@
+import ClusterMetadata
 import TransportSecurity
 
 /// How the web console reaches the cluster. It is a client like any other, and has no identity of its own.
@@ -23,7 +24,10 @@ package struct ConsoleOptions {
             listener = named
             tokenAllowsChanges = true
         } else {
-            let fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
+            var fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
+            // A single-address listener hides the nodes that the console shows.
+            let hiding = ConfigKind.list(settings[BrokerConfigs.singleAddressListeners.name]?.value ?? "").map { $0.uppercased() }
+            if fit.contains(where: { !hiding.contains($0.name) }) { fit.removeAll { hiding.contains($0.name) } }
             // Prefer a listener on a host that the nodes use for each other. They may not reach a port that is published for a container's
             // host.
             listener = fit.first { peerHosts.contains(($0.advertised ?? $0.address).host) } ?? fit.first

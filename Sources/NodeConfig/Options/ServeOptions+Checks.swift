@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Foundation
 
@@ -16,6 +17,11 @@ extension ServeOptions {
             throw ConfigurationError(
                 "the data directory \(dataDirectory) holds Kafka's data: set data-dir (which replaces log.dirs) to a separate directory for Martlet"
             )
+        }
+        let singleAddress = BrokerConfigs.singleAddressListeners
+        for name in singleAddress.value(in: node.settings) where !listeners.contains(where: { $0.name == name.uppercased() }) {
+            throw ConfigurationError(
+                "\(singleAddress.name) names \(name), but the listeners are \(listeners.map(\.name).joined(separator: ", "))")
         }
         var sockets = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
         if let peers = try peerAddresses() { sockets.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }

@@ -186,8 +186,8 @@ final class GroupHistory {
         }
     }
 
-    func fetched(_ offset: Int64, _ partition: Int, invoked: Int64, at now: Int64) {
-        registers[partition].read(offset, invoked: invoked, answered: now)
+    func fetched(_ offset: Int64, _ partition: Int, invoked: Int64, at now: Int64, writesRepeat: Bool = false) {
+        registers[partition].read(offset, invoked: invoked, answered: now, writesRepeat: writesRepeat)
     }
 
     func verify() throws(SimulationFailure) {

@@ -8,6 +8,7 @@ final class PartitionModel {
         var producer: Int64
         var sequence: Int32
         var count: Int32
+        var isSentOnce: Bool
     }
 
     private struct Placed {
@@ -59,8 +60,9 @@ final class PartitionModel {
 
     var acknowledgedCount: Int { acknowledgements.count }
 
-    func produced(_ hash: UInt64, by producer: Int64, sequence: Int32, count: Int32) {
-        made[hash] = Produced(producer: producer, sequence: sequence, count: count)
+    /// - Parameter isSentOnce: the client never retries the batch, so it may be stored only once even without a producer id.
+    func produced(_ hash: UInt64, by producer: Int64, sequence: Int32, count: Int32, isSentOnce: Bool = false) {
+        made[hash] = Produced(producer: producer, sequence: sequence, count: count, isSentOnce: isSentOnce)
     }
 
     func acknowledged(_ hash: UInt64, at offset: Int64, count: Int32) throws(SimulationFailure) {
@@ -87,7 +89,7 @@ final class PartitionModel {
         if let known = placed[offset], known.hash != hash || known.end != end {
             throw failure("the batch at \(offset) was another one before")
         }
-        if origin.producer >= 0, let other = places[hash], other != offset {
+        if origin.producer >= 0 || origin.isSentOnce, let other = places[hash], other != offset {
             throw failure("sequence \(origin.sequence) of producer \(origin.producer) stands at \(other) and at \(offset)")
         }
         places[hash] = offset

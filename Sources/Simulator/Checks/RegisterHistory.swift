@@ -36,9 +36,12 @@ struct RegisterHistory: Sendable {
         clusters[value] = nil
     }
 
-    mutating func read(_ value: Int64, invoked: Int64, answered: Int64) {
+    /// - Parameter writesRepeat: a write may take effect several times until it is answered, because a node retries it. Then only a read
+    ///   that begins after the response says when the value held.
+    mutating func read(_ value: Int64, invoked: Int64, answered: Int64, writesRepeat: Bool = false) {
         guard let cluster = clusters[value] else { return neverWritten.append(value) }
         if answered < cluster.written.invoked { beforeItsWrite.append(value) }
+        if writesRepeat, invoked < cluster.written.answered { return }
         let known = cluster.reads
         clusters[value]?.reads = (max(invoked, known?.lastRequestNumber ?? .min), min(answered, known?.firstAnswer ?? .max))
     }

@@ -11,6 +11,11 @@ struct LeaderGuess {
     mutating func learn(node: NodeID, epoch: Int32) {
         guard epoch >= self.epoch else { return }
         self.epoch = epoch
-        self.node = Int(node.rawValue) - 1
+        self.node = node.linkIndex
     }
+}
+
+extension NodeID {
+    /// The zero-based index of a client's link to this broker. The one broker of a single-address listener uses the first link.
+    var linkIndex: Int { self == .singleAddress ? 0 : Int(rawValue) - 1 }
 }

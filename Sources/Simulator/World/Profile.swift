@@ -18,6 +18,8 @@ struct Profile: Sendable {
     var hasBitRot = false
     /// See ``SickDisks``.
     var hasSickDisks = false
+    /// The listener is a single-address listener, and each connection of a client lands on a random node.
+    var hasSingleAddress = false
     /// See ``EdgeCaseWorkload``.
     var edgeCases: [EdgeCase] = []
 
@@ -66,6 +68,23 @@ struct Profile: Sendable {
         default: nodes = 5
         }
         draw(using: &random)
+    }
+
+    /// Sends all clients that speak the Kafka protocol through a single-address listener.
+    mutating func useSingleAddress(seed: UInt64) {
+        hasSingleAddress = true
+        // The releases that carry participants over do not forward.
+        traffic.carrying = .never
+        limits.forwarding.windowBytes = seed.isMultiple(of: 2) ? 8 << 20 : 20_000
+        limits.forwarding.fetchBytesMax = seed.isMultiple(of: 3) ? 10_000 : 8 << 20
+    }
+
+    /// The broker settings of all nodes that depend on the profile.
+    var settings: [String: String] {
+        var settings = GroupTraffic.settings
+        settings["log.index.interval.bytes"] = "\(indexIntervalBytes)"
+        if hasSingleAddress { settings["single.address.listeners"] = "PLAINTEXT" }
+        return settings
     }
 
     /// Overrides the number of nodes that the seed chose.

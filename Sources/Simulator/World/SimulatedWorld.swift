@@ -105,7 +105,8 @@ final class SimulatedWorld {
         let former = FeatureLevel.first...(chance.chance(0.5) ? .first : .compaction)
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
-        let features = isRecent || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty ? recent : former
+        let needsNewest = profile.hasSingleAddress || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty
+        let features = isRecent || needsNewest ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -133,9 +134,8 @@ final class SimulatedWorld {
             if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features
             configuration.rack = Self.rack(ofNode: index)
-            configuration.settings = GroupTraffic.settings
+            configuration.settings = profile.settings
             configuration.settings["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
-            configuration.settings["log.index.interval.bytes"] = "\(profile.indexIntervalBytes)"
             configuration.settings["log.cleaner.backoff.ms"] = "200"
             configuration.settings["quota.window.num"] = "2"
             let drift = Int.random(in: -profile.driftMax...profile.driftMax, using: &self.random)

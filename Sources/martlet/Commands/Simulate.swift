@@ -32,6 +32,9 @@ struct Simulate: ParsableCommand {
     @Flag(help: "Continue after a failing seed, and list all failures at the end. The exit code is that of the first.")
     var keepGoing = false
 
+    @Flag(help: "Send the clients through a single-address listener, to random nodes. Default: in one seed in thirteen.")
+    var singleAddress = false
+
     @Flag(help: "Print everything that happens.")
     var trace = false
 
@@ -137,11 +140,14 @@ struct Simulate: ParsableCommand {
         var simulation = Simulation(seed: seed)
         simulation.mutant = fault
         simulation.nodes = nodes
+        simulation.hasSingleAddress = singleAddress
         if trace { simulation.printer = { print($0) } }
         return simulation
     }
 
-    private var options: String { (nodes.map { " --nodes \($0)" } ?? "") + (mutant.map { " --mutant \($0)" } ?? "") }
+    private var options: String {
+        (nodes.map { " --nodes \($0)" } ?? "") + (mutant.map { " --mutant \($0)" } ?? "") + (singleAddress ? " --single-address" : "")
+    }
 
     private func report(_ failed: Simulation.Failed, _ seed: UInt64) {
         if !trace { for line in failed.recent { print("  \(line)") } }

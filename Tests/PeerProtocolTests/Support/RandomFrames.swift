@@ -61,10 +61,26 @@ struct RandomFrames {
     }
 
     mutating func note() -> PeerNote {
-        switch pick(3) {
+        switch pick(4) {
         case 0: .leaders(many(5) { LeaderNote(group: RaftGroupID($0.number()), leader: $0.node(), term: Term($0.number())) })
         case 1: .request(number: number(), bytes())
+        case 2:
+            .forwarded(
+                ForwardingPacket(
+                    isFromEntry: flag(), core: pick(8), link: number(), token: number(), signal: [.plain, .probe, .gap, .reset][pick(4)],
+                    acknowledged: number(), first: number(), messages: many(3) { $0.forwardingMessage() }))
         default: .answer(number: number(), bytes())
+        }
+    }
+
+    private mutating func forwardingMessage() -> ForwardingMessage {
+        let client = ForwardedClient(
+            remote: "192.0.2.1:9", listener: "OUTSIDE", principalType: "User", principalName: "u\(pick(99))", softwareName: "",
+            softwareVersion: "")
+        return switch pick(3) {
+        case 0: .open(channel: number(), client)
+        case 1: .data(channel: number(), bytes())
+        default: .close(channel: number(), isByClient: flag(), hasFetched: flag())
         }
     }
 

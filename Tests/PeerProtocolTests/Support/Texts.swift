@@ -19,6 +19,10 @@ enum Texts {
         return "\(frame.lane)\n" + (messages + frame.snapshots.map(text) + frame.notes.map(text)).joined(separator: "\n")
     }
 
+    private static func text(_ message: ForwardingMessage) -> String {
+        if case .data(let channel, let bytes) = message { "data \(channel) \(hex(bytes))" } else { "\(message)" }
+    }
+
     private static func text(_ message: SnapshotMessage) -> String {
         let content =
             switch message.content {
@@ -32,7 +36,9 @@ enum Texts {
     private static func text(_ note: PeerNote) -> String {
         switch note {
         case .leaders(let leaders): "\(leaders)"
-        case .forwarded(let packet): "\(packet)"
+        case .forwarded(let packet):
+            "\(packet.isFromEntry) \(packet.core) \(packet.link) \(packet.token) \(packet.signal) \(packet.acknowledged) \(packet.first) "
+                + packet.messages.map(text).joined(separator: " ")
         case .request(let number, let bytes): "request \(number) \(hex(bytes))"
         case .answer(let number, let bytes): "answer \(number) \(hex(bytes))"
         }

@@ -26,6 +26,21 @@ import Testing
         for peer in all { try await peer.mesh.stop() }
     }
 
+    @Test func theForwardingLaneConnectsAtItsFeatureLevel() async throws {
+        let first = try await TestPeer(1)
+        let second = try await TestPeer(2, peers: [first.address])
+        try await first.wait(for: "the other") { $0.connected.count == 1 }
+        first.say(0..<1, .forwarding, to: second.node)
+        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
+        // Frames are dropped until the lane is connected.
+        try await second.wait(for: "a frame") { heard in
+            first.say(1..<2, .forwarding, to: second.node)
+            return !heard.numbers.isEmpty
+        }
+        #expect(second.numbers(from: first.node, .forwarding).first == 1)
+        for peer in [first, second] { try await peer.mesh.stop() }
+    }
+
     /// The cores outlive the mesh. A queued frame would post a task to its loop, which has shut down.
     @Test func aStoppedMeshQueuesNothing() async throws {
         let first = try await TestPeer(1)

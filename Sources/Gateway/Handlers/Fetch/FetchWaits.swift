@@ -57,7 +57,10 @@ package final class FetchWaits {
     /// The clients of that node would otherwise wait 30 to 60 s for a timeout. The protocol cannot push metadata, but a consumer requests
     /// it after NOT_LEADER_OR_FOLLOWER. It then moves to the new leaders, and librdkafka also looks up its coordinator again.
     package func forceMetadataRefresh(on connections: CoreConnections) {
-        for connection in connections.all { connection.fetches.requireMetadataRefresh() }
+        // The metadata of a single-address listener does not change.
+        for connection in connections.all where connection.forwarding == nil && !connection.isForwarded {
+            connection.fetches.requireMetadataRefresh()
+        }
         endAllLongPolls()
     }
 

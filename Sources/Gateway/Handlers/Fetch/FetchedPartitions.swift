@@ -170,6 +170,19 @@ struct FetchedPartitions {
         }
     }
 
+    /// Stores what another node has read.
+    mutating func store(_ remote: PartitionData, at index: Int) {
+        data[index] = remote
+        downloading.remove(index)
+    }
+
+    mutating func replaceRecords(at index: Int, with records: RecordData) { data[index].records = records }
+
+    /// Removes the hints at real nodes, which a client of a single-address listener does not know.
+    mutating func removeLeaderHints() {
+        for index in data.indices { data[index].currentLeader = .init() }
+    }
+
     mutating func fail(at index: Int, with code: ErrorCode) {
         data[index].records = .empty
         data[index].errorCode = code
@@ -199,11 +212,13 @@ struct FetchedPartitions {
 
     /// Kafka's rule for responding without a wait: enough bytes, an error in an existing partition, a diverging epoch, a nearer replica,
     /// or no partition to wait for.
-    func isSufficient(bytesMin: Int) -> Bool {
+    /// - Parameter awaited: partitions whose errors are no reason to respond.
+    func isSufficient(bytesMin: Int, awaited: Set<Int> = []) -> Bool {
         var bytes = 0
         var canWait = false
         for (index, partition) in data.enumerated() where group(at: index) != nil {
             canWait = true
+            if !awaited.isEmpty, awaited.contains(index) { continue }
             if !partition.errorCode.isNone || partition.divergingEpoch.epoch >= 0 || partition.preferredReadReplica >= 0 { return true }
             bytes += partition.records?.count ?? 0
         }

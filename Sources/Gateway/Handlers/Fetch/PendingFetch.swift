@@ -13,6 +13,8 @@ final class PendingFetch {
     private enum State {
         /// The cores that own the partitions are reading them.
         case reading(coresLeft: Int)
+        /// Other nodes read the partitions that this node cannot serve.
+        case forwarding
         /// One partition did not fit into the response, and is read again with the bytes that are left.
         case refilling
         /// Worker threads convert the records for Fetch v0 to v3.
@@ -29,6 +31,8 @@ final class PendingFetch {
     private let handler: FetchHandler
     private let reader: ReaderPlace
     private let responseBuilder: FetchResponseBuilder
+    /// Nil unless the listener is a single-address listener.
+    private let leaderReads: LeaderReads?
     private var partitions: FetchedPartitions
     private var state = State.reading(coresLeft: 0)
     private var deadline: Instant
@@ -42,6 +46,7 @@ final class PendingFetch {
         self.request = request
         self.handler = handler
         reader = ReaderPlace(message, request)
+        leaderReads = request.connection.forwarding.map { LeaderReads(message, request, in: $0) }
         responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: handler.shared.fetchSessions)
         partitions = FetchedPartitions(targets, isolationLevel: message.isolationLevel)
         deadline = handler.runtime.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
@@ -55,6 +60,7 @@ final class PendingFetch {
         ) { partition, metadata in
             reader.mayFollow ? reader.nodes(near: partition, metadata, handler.shared) : nil
         }
+        leaderReads?.locate(partitions)
         readPartitions()
     }
 
@@ -83,16 +89,28 @@ final class PendingFetch {
         partitions.resetData()
         var readsByCore: [Int: [PartitionRead]] = [:]
         for index in partitions.targets.indices {
-            guard let group = partitions.readableGroup(at: index) else { continue }
+            guard let group = partitions.readableGroup(at: index), !isRemote(index) else { continue }
             let target = partitions.targets[index]
             var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
-            read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 ? target.lastFetchedEpoch : nil
+            read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 && !reader.isSingleAddress ? target.lastFetchedEpoch : nil
             read.request.nearer = partitions.nearerReplicas[group] ?? []
             readsByCore[handler.shared.owner(of: group), default: []].append(read)
         }
         state = .reading(coresLeft: readsByCore.count)
-        guard !readsByCore.isEmpty else { return finishReading(mayRefill: true) }
+        guard !readsByCore.isEmpty else { return readFromLeaders() }
         for (owner, reads) in readsByCore.sorted(by: { $0.key < $1.key }) { send(reads, to: owner) }
+    }
+
+    private func isRemote(_ index: Int) -> Bool { leaderReads?.isRemote(index) ?? false }
+
+    private func readFromLeaders() {
+        guard let leaderReads, request.connection.isOpen else { return finishReading(mayRefill: true) }
+        state = .forwarding
+        let mayWait = message.minBytes > 0 && handler.runtime.now < deadline
+        leaderReads.read(after: partitions, bytesMax: bytesMax, mayWait: mayWait) { [self] results in
+            for (index, data) in results { partitions.store(data, at: index) }
+            finishReading(mayRefill: leaderReads.isAllLocal)
+        }
     }
 
     private func refill(at index: Int, bytesMax: Int) {
@@ -105,7 +123,7 @@ final class PendingFetch {
         let epoch = partitions.targets[index].currentLeaderEpoch
         var read = ReadRequest(
             offset: partitions.offsets[index], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch,
-            currentLeaderEpoch: epoch >= 0 ? epoch : nil)
+            currentLeaderEpoch: epoch >= 0 && !reader.isSingleAddress ? epoch : nil)
         read.mayFollow = reader.mayFollow
         read.committedOnly = partitions.isCommittedOnly
         read.sparesMemory = request.connection.coreConnections.answersAreFull
@@ -118,11 +136,11 @@ final class PendingFetch {
         handler.partitions.on(owner, { owner, done in PartitionRead.perform(reads, with: owner.engine, done: done) }) { [self] results in
             for (read, result) in zip(reads, results) { partitions.store(result, of: read, leaders: handler.shared.leaders) }
             switch state {
-            case .reading(coresLeft: 1): finishReading(mayRefill: true)
+            case .reading(coresLeft: 1): readFromLeaders()
             case .reading(let coresLeft): state = .reading(coresLeft: coresLeft - 1)
             case .refilling: finishReading(mayRefill: false)
             case .done: break
-            case .converting, .waiting, .loading: violated("a fetch must get the results of all its reads before it goes on")
+            case .forwarding, .converting, .waiting, .loading: violated("a fetch must get the results of all its reads before it goes on")
             }
         }
     }
@@ -187,7 +205,8 @@ final class PendingFetch {
 
     private func respondOrWait() {
         let mustRespond =
-            message.maxWaitMs <= 0 || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax))
+            message.maxWaitMs <= 0
+            || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax), awaited: leaderReads?.leaderless ?? [])
             || handler.runtime.now >= deadline
             || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
         if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
@@ -195,17 +214,22 @@ final class PendingFetch {
 
     private func waitForRecordsOrDownloads() {
         if deadlineTimer == nil {
-            deadlineTimer = handler.runtime.setTimer(at: deadline) { [weak self] in self?.respondIfWaiting() }
+            deadlineTimer = handler.runtime.setTimer(at: deadline) { [weak self] in self?.deadlinePassed() }
             handler.fetchWaits.addLongPoll(self, on: request.connection.id)
         }
         var positionsByCore: [Int: [PartitionWait.Position]] = [:]
         for index in partitions.targets.indices {
-            guard let position = partitions.waitPosition(at: index) else { continue }
+            guard let position = partitions.waitPosition(at: index), !isRemote(index) else { continue }
             positionsByCore[handler.shared.owner(of: position.group), default: []].append(position)
         }
         let wait = PartitionWait(for: self, partitions: handler.partitions, fetchWaits: handler.fetchWaits)
         state = .waiting(wait)
+        leaderReads?.wait(for: partitions, until: deadline, bytesMax: bytesMax) { [weak self] in self?.partitionDidChange() }
         wait.start(at: positionsByCore, mayFollow: reader.mayFollow, committedOnly: partitions.isCommittedOnly)
+    }
+
+    private func deadlinePassed() {
+        if leaderReads?.usesFollower ?? false { partitionDidChange() } else { respondIfWaiting() }
     }
 
     /// In the earlier states, ``respondOrWait()`` will notice that the deadline has passed.
@@ -217,21 +241,32 @@ final class PendingFetch {
 
     /// Records that are sent from files must be in the page cache, or the core would block on the disk while it sends them.
     private func loadAndRespond(expiredWait: PartitionWait?) {
-        let indices = partitions.targets.indices.filter { partitions.records(at: $0).isOutsidePageCache }
+        let copies = request.connection.isForwarded
+        let indices = partitions.targets.indices.filter {
+            copies ? partitions.records(at: $0).isInFile : partitions.records(at: $0).isOutsidePageCache
+        }
         guard !indices.isEmpty else { return respond() }
         let records = indices.map { partitions.records(at: $0) }
         state = .loading(expiredWait: expiredWait)
         handler.runtime.runOnLane { environment in
-            records.map { $0.loadIntoPageCache(environment) }
+            records.map { $0.loaded(copies: copies, environment) }
         } done: { [self] loaded in
             guard case .loading = state else { return }
-            for (index, isLoaded) in zip(indices, loaded) where !isLoaded { partitions.fail(at: index, with: .kafkaStorageError) }
+            for (index, records) in zip(indices, loaded) {
+                if let records {
+                    partitions.replaceRecords(at: index, with: records)
+                } else {
+                    partitions.fail(at: index, with: .kafkaStorageError)
+                }
+            }
             respond()
         }
     }
 
     private func respond() {
         finish()
+        defer { leaderReads?.didRespond() }
+        if reader.isSingleAddress { partitions.removeLeaderHints() }
         guard handler.quotas.takeFetched(partitions.data, for: request) else {
             return request.respond(responseBuilder.makeThrottledResponse())
         }
@@ -241,13 +276,14 @@ final class PendingFetch {
     private func finish() {
         let previous = state
         state = .done
+        leaderReads?.cancel()
         if let deadlineTimer {
             handler.runtime.cancelTimer(deadlineTimer)
             handler.fetchWaits.removeLongPoll(self, on: request.connection.id)
         }
         switch previous {
         case .waiting(let wait), .loading(expiredWait: let wait?): wait.cancel()
-        case .reading, .refilling, .converting, .loading(expiredWait: nil), .done: break
+        case .reading, .forwarding, .refilling, .converting, .loading(expiredWait: nil), .done: break
         }
     }
 }
@@ -256,6 +292,7 @@ extension PendingFetch: PartitionWaiter {
     func partitionDidChange() {
         guard case .waiting(let wait) = state else { return }
         wait.cancel()
+        leaderReads?.cancel()
         locateAndRead()
     }
 }

@@ -10,14 +10,17 @@ struct ReaderPlace {
     /// Nil if the request has no rack id.
     private let rack: String?
     private let listener: String
+    /// Whether the client fetches all partitions from this node, through a single-address listener. It knows no leader epochs.
+    let isSingleAddress: Bool
 
     init(_ message: FetchRequest, _ request: Request) {
-        rack = request.version >= 11 && !message.rackId.isEmpty ? message.rackId : nil
+        isSingleAddress = request.connection.forwarding != nil
+        rack = !isSingleAddress && request.version >= 11 && !message.rackId.isEmpty ? message.rackId : nil
         listener = request.connection.listener.rawValue
     }
 
     /// Whether the client may fetch from a follower. A client without a rack id is redirected to the leader.
-    var mayFollow: Bool { rack != nil }
+    var mayFollow: Bool { rack != nil || isSingleAddress }
 
     /// The nodes in the client's rack that have a replica of the partition and the client's listener. Empty if this node is in that rack,
     /// or if the rack-aware selector is off.

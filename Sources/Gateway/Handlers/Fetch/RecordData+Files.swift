@@ -12,18 +12,27 @@ extension RecordData {
         }
     }
 
+    var isInFile: Bool { !regions.isEmpty }
+
     /// Whether sending the records would block on the disk.
     var isOutsidePageCache: Bool { regions.contains { !$0.file.isInMemory(from: $0.offset, count: $0.count) } }
 
     /// Loads the file regions into the page cache. Blocks.
-    /// - Returns: false if a read fails. The error is logged.
-    func loadIntoPageCache(_ environment: any NodeEnvironment) -> Bool {
+    /// - Parameter copies: whether to replace the regions by their bytes, for a response that goes to another node.
+    /// - Returns: nil if a read fails. The error is logged.
+    func loaded(copies: Bool, _ environment: any NodeEnvironment) -> RecordData? {
         do throws(DiskError) {
-            for region in regions { try region.load() }
-            return true
+            guard copies, case .pieces(var pieces) = self else {
+                for region in regions { try region.load() }
+                return self
+            }
+            for index in pieces.indices {
+                if case .file(let region as DiskRegion) = pieces[index] { pieces[index] = .bytes(try region.read()) }
+            }
+            return .pieces(pieces)
         } catch {
             environment.log(.error, "cannot read records for a client: \(error)")
-            return false
+            return nil
         }
     }
 }

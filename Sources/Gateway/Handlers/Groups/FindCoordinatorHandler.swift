@@ -50,6 +50,9 @@ struct FindCoordinatorHandler: RequestHandler {
             request.context.refusedNames.count += keys.count
             return Self.respond(keys.map { Self.failure($0, code, text) }, request)
         }
+        if let broker = cluster.singleBroker(for: request) {
+            return Self.respond(keys.map { Self.found($0, broker.record.id, broker.endpoint) }, request)
+        }
         let shards = Distinct(keys.map { placement.group(for: $0) })
         let deadline = runtime.now + shared.limits.groups.electionWaitMax
         LeaderCheck(shards.elements, until: deadline, runtime: runtime, shared: shared, leaderWaits: leaderWaits) {
@@ -60,12 +63,7 @@ struct FindCoordinatorHandler: RequestHandler {
                 guard let node = leaders[place]?.node, !excluded.contains(node),
                     let endpoint = cluster.metadata.nodes[node]?.endpoint(listener: request.context.listener.rawValue)
                 else { return Self.failure(key, .coordinatorNotAvailable, "The coordinator has no known leader") }
-                return .with {
-                    $0.key = key
-                    $0.nodeId = node.rawValue
-                    $0.host = endpoint.host
-                    $0.port = Int32(endpoint.port)
-                }
+                return Self.found(key, node, endpoint)
             }
             Self.respond(coordinators, request)
         }.start()
@@ -88,6 +86,10 @@ struct FindCoordinatorHandler: RequestHandler {
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }
         return (code, "Transactions are available once every node runs a release that supports them: see martlet cluster status")
+    }
+
+    private static func found(_ key: String, _ node: NodeID, _ endpoint: Endpoint) -> Coordinator {
+        .with { ($0.key, $0.nodeId, $0.host, $0.port) = (key, node.rawValue, endpoint.host, Int32(endpoint.port)) }
     }
 
     private static func failure(_ key: String, _ code: ErrorCode, _ text: String?) -> Coordinator {

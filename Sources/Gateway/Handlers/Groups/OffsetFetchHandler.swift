@@ -156,6 +156,11 @@ struct OffsetFetchHandler: RequestHandler {
         }
     }
 
+    /// The response to a request of v0 to v7 that has failed as a whole.
+    static func failure(of message: OffsetFetchRequest, _ code: ErrorCode, _ version: Int16) -> OffsetFetchResponse {
+        old(failure(single(message), code, version), version)
+    }
+
     private static func old(_ group: Group, _ version: Int16) -> OffsetFetchResponse {
         .with {
             if version >= 2 { $0.errorCode = group.errorCode }

@@ -173,7 +173,7 @@ struct MetadataHandler: RequestHandler {
     private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
         .with {
             $0.clusterId = "\(cluster.metadata.clusterID)"
-            $0.controllerId = cluster.listedController
+            $0.controllerId = cluster.controller(listedFor: request)
             $0.brokers = cluster.nodes(listedFor: request).map { node in
                 .with {
                     $0.nodeId = node.record.id.rawValue

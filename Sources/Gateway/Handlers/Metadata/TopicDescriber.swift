@@ -18,6 +18,7 @@ package struct TopicDescriber {
     private let leaders: LeaderTable
     private let image: MetadataImage
     private let listener: String
+    private let isSingleAddress: Bool
     private let version: Int16
     /// Nil if the client has not requested its authorized operations.
     private let access: Access?
@@ -32,6 +33,7 @@ package struct TopicDescriber {
         self.leaders = shared.leaders
         self.image = cluster.metadata
         self.listener = request.context.listener.rawValue
+        self.isSingleAddress = shared.isSingleAddress(request.context.listener)
         self.version = request.version
         self.access = access
         self.lost = shared.nodes.lost
@@ -71,12 +73,21 @@ package struct TopicDescriber {
 
     private func describe(_ partition: PartitionRecord, _ leader: LeaderTable.Leader?) -> Partition {
         let replicas = partition.replicas.map(\.rawValue)
-        let offline = partition.replicas.filter { lost.contains($0) || image.nodes[$0]?.endpoint(listener: listener) == nil }
-            .map(\.rawValue)
+        let offline = partition.replicas.filter {
+            lost.contains($0) || !isSingleAddress && image.nodes[$0]?.endpoint(listener: listener) == nil
+        }
+        .map(\.rawValue)
         let lacking = leader.map { sync.lacking(partition.group, ledBy: $0.node).map(\.rawValue) } ?? []
         var described = Partition(
             error: .none, leader: -1, epoch: leader?.term.leaderEpoch ?? -1, replicas: replicas,
             inSync: replicas.filter { !offline.contains($0) && !lacking.contains($0) }, offline: offline)
+        if isSingleAddress {
+            // The entry node waits for an election itself. Without an epoch, a leader change does not make clients validate their offsets.
+            let isLed = leader != nil || !presence.lacksMajority(partition.replicas)
+            (described.leader, described.error) = isLed ? (NodeID.singleAddress.rawValue, .none) : (-1, .leaderNotAvailable)
+            described.epoch = -1
+            return described
+        }
         let isAbsent = leader.map { absent.contains($0.node) } ?? true
         if let leader, !isAbsent, image.nodes[leader.node]?.endpoint(listener: listener) != nil {
             described.leader = leader.node.rawValue

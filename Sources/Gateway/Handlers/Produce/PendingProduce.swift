@@ -20,7 +20,7 @@ final class PendingProduce {
     }
 
     /// Shorter timeouts are raised to this. Some clients send 0, because they assume that an append does not wait for a disk sync.
-    private static let timeoutMin: Duration = .seconds(1)
+    static let timeoutMin: Duration = .seconds(1)
 
     private let request: Request
     private let handler: ProduceHandler
@@ -204,6 +204,7 @@ final class PendingProduce {
             settle(place.0, place.1, ErrorCode(error, to: request.apiKey))
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
+            case .outcomeUnknown: request.context.isInDoubt = true
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:
                 addLogStart(of: group, at: place)
             // With a log start offset, the Java client could take UNKNOWN_PRODUCER_ID for retention, and restart its sequence at 0.
@@ -275,10 +276,16 @@ final class PendingProduce {
         guard !isDone else { return }
         isDone = true
         if let timer { handler.runtime.cancelTimer(timer) }
-        if acks != 0 { return request.respond(response) }
+        if acks != 0 { request.respond(response) } else { request.endUnacknowledged(with: response) }
+    }
+}
+
+extension Request {
+    /// Ends a Produce request with acks=0, which has no response.
+    func endUnacknowledged(with response: ProduceResponse) {
         let failed = response.responses.lazy.flatMap(\.partitionResponses).first { !$0.errorCode.isNone }
-        guard let failed else { return request.respondNothing() }
-        request.connection.close(
+        guard let failed else { return respondNothing() }
+        connection.close(
             .server("a produce request with acks=0 failed with \(failed.errorCode); closing the connection is the only way to report that"))
     }
 }

@@ -15,8 +15,8 @@ struct AddPartitionsToTxnHandler: RequestHandler {
     let transactionJoiner: TransactionJoiner
 
     private typealias Asked = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction
-    private typealias Topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
-    private typealias TopicResult = AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
+    typealias Topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
+    typealias TopicResult = AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
 
     static func admit(_ message: inout AddPartitionsToTxnRequest, for access: Access) -> Admission<AddPartitionsToTxnResponse> {
         guard access.request.version < 4 else {
@@ -87,7 +87,7 @@ struct AddPartitionsToTxnHandler: RequestHandler {
         transactionJoiner.enterLocally(join, for: request) { code in done(Self.results(transaction.topics) { _, _ in code }) }
     }
 
-    private static func results(_ topics: [Topic], _ code: (String, Int32) -> ErrorCode) -> [TopicResult] {
+    static func results(_ topics: [Topic], _ code: (String, Int32) -> ErrorCode) -> [TopicResult] {
         topics.map { topic in
             .with {
                 $0.name = topic.name

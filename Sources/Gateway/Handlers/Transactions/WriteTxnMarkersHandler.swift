@@ -40,7 +40,7 @@ struct WriteTxnMarkersHandler: RequestHandler {
 
     ///
     /// - Parameter code: returns the error code of the next partition, in request order.
-    private static func answer(
+    static func answer(
         to markers: [WriteTxnMarkersRequest.WritableTxnMarker], _ code: () -> ErrorCode
     ) -> WriteTxnMarkersResponse {
         .with {

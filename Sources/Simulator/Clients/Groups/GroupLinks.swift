@@ -91,7 +91,7 @@ final class GroupLinks {
             let code = isBatch ? answer.coordinators.first?.errorCode : answer.errorCode
             let node = isBatch ? answer.coordinators.first?.nodeId : answer.nodeId
             switch (code, node) {
-            case (.some(.none), let node?) where (1...Int32(nodes)).contains(node): coordinator = Int(node) - 1
+            case (.some(.none), let node?) where (0..<nodes).contains(NodeID(node).linkIndex): coordinator = NodeID(node).linkIndex
             case (.coordinatorNotAvailable, _): coordinator = nil
             default:
                 throw SimulationFailure(

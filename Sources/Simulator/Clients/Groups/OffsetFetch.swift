@@ -62,7 +62,7 @@ struct OffsetFetch {
                     guard let offset = offset ?? (asksAll ? RegisterHistory.initial : nil) else {
                         throw history.failure("\(place.topic)-\(place.partition) was asked for and is not answered")
                     }
-                    history.fetched(offset, number, invoked: invoked, at: world.queue.now)
+                    history.fetched(offset, number, invoked: invoked, at: world.queue.now, writesRepeat: world.profile.hasSingleAddress)
                 }
                 world.saw(.offsetsFetched)
             } else if !code.isOfCoordinator, !rejections.contains(code) {

@@ -54,6 +54,8 @@ final class ClientLink {
 
     func open(to node: Int, _ world: SimulatedWorld) {
         guard connection == nil else { return }
+        // A load balancer chooses the node behind a single address.
+        let node = world.profile.hasSingleAddress ? Int.random(in: 0..<world.profile.nodes, using: &random) : node
         connection = world.connect(client, to: node)
         patienceEnds = world.queue.now + world.profile.traffic.patience.nanosecondsSaturating
         lastArrival = 0

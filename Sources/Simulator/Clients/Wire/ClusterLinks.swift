@@ -110,7 +110,7 @@ final class ClusterLinks {
 
     private func learn(_ answer: MetadataResponse) {
         isStale = false
-        if answer.controllerId > 0 { controller = Int(answer.controllerId) - 1 } else { isStale = true }
+        if answer.controllerId > 0 { controller = NodeID(answer.controllerId).linkIndex } else { isStale = true }
         for topic in answer.topics {
             guard let name = topic.name, topic.errorCode == .none else { continue }
             for known in topic.partitions where known.leaderId > 0 && known.errorCode == .none {

@@ -1,6 +1,7 @@
 import Authorization
 import Environment
 import Gateway
+import KafkaMessages
 import KafkaProtocol
 
 /// A client that is subject to a ``RuleKeeper``'s rules. It probes whether one node applies the latest rules.
@@ -41,11 +42,27 @@ final class Guest: SimulatedClient {
         guard !finishing, !isAsking, let latest = rules.history.latest, let link = cluster.link(to: node, world) else { return }
         let rule = Int.random(in: max(0, latest - 1)...latest, using: &random)
         isAsking = true
+        let node = link.peer?.node ?? node
+        if world.profile.hasSingleAddress, principal != .anonymous { probeForwardedPrincipal(link, world) }
         rules.attempt(rule, link, world) { [unowned self] (counts, world) throws(SimulationFailure) in
             isAsking = false
             guard let counts else { return }
             if try rules.history.told(rule, counts: counts, by: node) { world.saw(.ruleTakenBack) }
         }
         link.flush(world)
+    }
+
+    /// No rule lets a guest describe the first topic, so its leader must deny that whichever node has forwarded the request.
+    private func probeForwardedPrincipal(_ link: ClientLink, _ world: SimulatedWorld) {
+        guard let place = world.places.first else { return }
+        let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
+        let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
+        link.ask(ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }, 1...8, world) {
+            (answer, _) throws(SimulationFailure) in
+            guard let code = answer?.topics.first?.partitions.first?.errorCode else { return }
+            if code != .topicAuthorizationFailed, code != .notLeaderOrFollower {
+                throw SimulationFailure(.safety, "a guest without permission gets \(code) for the offsets of \(place.topic)")
+            }
+        }
     }
 }

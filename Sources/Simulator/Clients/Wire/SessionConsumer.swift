@@ -194,8 +194,9 @@ final class SessionConsumer: SimulatedClient {
     }
 
     /// A leader that was deposed while it was paused may keep serving the records that it has, because committed records are immutable.
+    /// So does any follower behind a single address.
     private func isDeposed(_ node: Int, _ group: RaftGroupID, _ world: SimulatedWorld) -> Bool {
-        world.committed(group).isDeposed(NodeID(Int32(node + 1)))
+        world.profile.hasSingleAddress || world.committed(group).isDeposed(NodeID(Int32(node + 1)))
     }
 
     /// Counts a response without records. A session rotates through its partitions, so none may starve for many responses.

@@ -14,6 +14,8 @@ final class WireClient: SimulatedClient {
     private var leader = LeaderGuess()
     private var position: Int64 = 0
     private var made = 0
+    /// The offset of the latest acknowledged batch.
+    private var lastAcknowledged: Int64 = -1
     private var finishing = false
 
     private static let pipelineMax = 4
@@ -129,10 +131,17 @@ final class WireClient: SimulatedClient {
         // Do not register an oversized batch with the model, so that reading it anywhere is a failure.
         let fits = batch.readableBytes <= place.messageBytesMax
         let hash = PartitionModel.hash(batch)
-        if fits { world.model(place.group).produced(hash, by: -1, sequence: -1, count: count) }
-        send(batch, world) { [place] (answer, world) throws(SimulationFailure) in
+        if fits { world.model(place.group).produced(hash, by: -1, sequence: -1, count: count, isSentOnce: true) }
+        send(batch, world) { [unowned self, place] (answer, world) throws(SimulationFailure) in
             switch answer.errorCode {
-            case .none where fits: try world.model(place.group).acknowledged(hash, at: answer.baseOffset, count: count)
+            case .none where fits:
+                try world.model(place.group).acknowledged(hash, at: answer.baseOffset, count: count)
+                guard answer.baseOffset > lastAcknowledged else {
+                    throw SimulationFailure(
+                        .safety,
+                        "group \(place.group): client \(index)'s batch at \(lastAcknowledged) precedes its next at \(answer.baseOffset)")
+                }
+                lastAcknowledged = answer.baseOffset
             case .none: throw SimulationFailure(.safety, "group \(place.group): a batch of more than \(place.messageBytesMax) is taken")
             case .messageTooLarge where fits:
                 throw SimulationFailure(.safety, "group \(place.group): a batch of \(batch.readableBytes) is too large, it says")

@@ -82,7 +82,9 @@ struct FlushArchive: AsyncParsableCommand {
     private static func poll(_ id: Int64, _ client: KafkaClient, after before: Tally) async throws -> Tally {
         var tally = Tally()
         let request = DescribeClusterRequest.with { ($0.includeNode, $0.archiveFlushId) = (true, id) }
-        for broker in try await client.cluster(topics: []).brokers {
+        let view = try await client.cluster(topics: [])
+        try view.requireDirectListener()
+        for broker in view.brokers {
             let response: DescribeClusterResponse
             do throws(KafkaClientError) {
                 response = try await client.connection(to: .node(broker.id)).send(request)

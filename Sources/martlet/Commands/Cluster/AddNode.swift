@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterHealth
 import enum ClusterMetadata.NodeState
+import ClusterTools
 import KafkaClient
 
 struct AddNode: AsyncParsableCommand {
@@ -71,6 +72,7 @@ struct AddNode: AsyncParsableCommand {
 
     private func settings(_ client: KafkaClient) async throws -> Settings {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
+        try view.requireDirectListener()
         // The controller is the best model: a node that lacks one of the cluster's listeners hands that role over.
         let others = view.brokers.filter { $0.id != node }
         guard let other = others.first(where: { $0.id == view.controller }) ?? others.first ?? view.brokers.first else {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 extension KafkaClient {
@@ -6,6 +7,7 @@ extension KafkaClient {
     func accounts() async throws -> [(node: Int32, account: NodeAccount)] {
         var accounts: [(node: Int32, account: NodeAccount)] = []
         let view = try await wholeCluster()
+        try view.requireDirectListener()
         for broker in view.brokers {
             let account: NodeAccount
             do throws(KafkaClientError) {

@@ -41,6 +41,7 @@ extension KafkaClient {
         // The replicas first: a partition that has its target here and is not listed as moving afterwards has arrived.
         let request = MetadataRequest.with { ($0.topics, $0.allowAutoTopicCreation) = (nil, false) }
         let view = ClusterView(try await send(request, to: .controller))
+        try view.requireDirectListener()
         let moves = try await reassignments()
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 struct UpgradeCluster: AsyncParsableCommand {
@@ -55,6 +56,7 @@ struct UpgradeCluster: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
+            try view.requireDirectListener()
             let all = view.brokers.map(\.id)
             if let stranger = nodes.first(where: { !all.contains($0) }) {
                 throw ValidationError("--node \(stranger): the cluster has nodes \(UpgradeRun.list(all))")

@@ -1,0 +1,178 @@
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import Replication
+
+/// Reads from their leaders those partitions of a fetch that this node's replicas cannot serve. Only a fetch on a single-address listener
+/// has one. Confined to its core.
+///
+/// Partitions are identified by their index in ``FetchedPartitions``.
+final class LeaderReads {
+    typealias PartitionData = FetchResponse.PartitionData
+
+    /// How often a waiting fetch looks for the leader of a partition that has none.
+    private static let leaderPollInterval: Duration = .milliseconds(50)
+    /// The limit for a response while responses fill their memory, or the client pipelines many fetches.
+    private static let sparingBytesMax = 64 << 10
+    private static let pipelineMax = 8
+
+    private let session: ForwardingSession
+    private let request: Request
+    private let message: FetchRequest
+    private var forwarder: Forwarder { session.forwarder }
+    private var records: [Int: PartitionRecord] = [:]
+    /// The partitions that the latest read did not get from this node's replicas, and their leaders. Nil: no leader has served it.
+    private var sources: [Int: NodeID?] = [:]
+    /// What a long poll has returned for the offsets of the next read.
+    private var polled: [Int: (node: NodeID, data: PartitionData)] = [:]
+    /// The partitions whose leaders returned records in the latest read, whether or not these fit the response.
+    private var withRecords: Set<Int> = []
+    private var busy: [ForwardingChannel] = []
+    private var timer: Timers.ID?
+
+    init(_ message: FetchRequest, _ request: Request, in session: ForwardingSession) {
+        (self.message, self.request, self.session) = (message, request, session)
+    }
+
+    /// Whether the partition is not read from this node's replica.
+    func isRemote(_ index: Int) -> Bool { sources[index] != nil }
+
+    var isAllLocal: Bool { sources.isEmpty }
+
+    /// Whether the latest read has used a follower on this node, which may not know the end of the log.
+    var usesFollower: Bool {
+        records.contains { !isRemote($0.key) && forwarder.shared.leaders.leader(of: $0.value.group)?.node != forwarder.shared.node }
+    }
+
+    /// The partitions that no leader has served. A fetch waits for their elections as it waits for records.
+    var leaderless: Set<Int> { Set(sources.filter { $0.value == nil }.keys) }
+
+    /// Call before each read. Picks the partitions that have no replica on this node, or one that is not in sync.
+    func locate(_ partitions: FetchedPartitions) {
+        let (shared, metadata) = (forwarder.shared, forwarder.cluster.metadata)
+        let sync = shared.sync.view
+        (records, sources, withRecords) = ([:], [:], [])
+        for (index, target) in partitions.targets.enumerated() where partitions.readableGroup(at: index) != nil {
+            let topic = request.version >= 13 ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
+            guard let record = topic?.partitions.dropFirst(Int(target.key.partition)).first else { continue }
+            records[index] = record
+            let leader = shared.leaders.leader(of: record.group)?.node
+            guard leader != shared.node else { continue }
+            let lags = leader.map { sync.lacking(record.group, ledBy: $0).contains(shared.node) } ?? false
+            if lags || !record.replicas.contains(shared.node) || polled[index] != nil { sources[index] = .some(nil) }
+        }
+    }
+
+    /// Call after the local read. Reads the remote partitions, and those for which a follower's result may differ from the leader's.
+    /// - Parameters:
+    ///   - mayWait: whether the fetch will wait if it has no records. If not, its response tells the client that it is at the end of the
+    ///     log, which only the leader knows.
+    ///   - done: gets the data that replaces the local results. It may be called before this returns.
+    func read(
+        after partitions: FetchedPartitions, bytesMax: Int, mayWait: Bool, done: @escaping ([(index: Int, data: PartitionData)]) -> Void
+    ) {
+        var results: [(index: Int, data: PartitionData)] = []
+        var asked: [NodeID: [(index: Int, offset: Int64)]] = [:]
+        for index in partitions.targets.indices {
+            guard let record = records[index] else { continue }
+            let local = partitions.data[index]
+            let mayLag = !partitions.hasRecords(at: index) && (local.highWatermark < partitions.offsets[index] || !mayWait)
+            guard isRemote(index) || !local.errorCode.isNone || mayLag else { continue }
+            if let (node, data) = polled[index] {
+                results.append((index, accept(data, at: index, from: node, partitions)))
+            } else if let node = forwarder.server(of: .partition(record)), node != forwarder.shared.node {
+                asked[node, default: []].append((index, partitions.offsets[index]))
+            } else if isRemote(index) || local.errorCode == .notLeaderOrFollower || local.errorCode == .offsetNotAvailable {
+                results.append((index, accept(nil, at: index, from: forwarder.shared.node, partitions)))
+            }
+        }
+        polled = [:]
+        var open = asked.count
+        guard open > 0 else { return done(results) }
+        for (node, places) in asked.sorted(by: { $0.key < $1.key }) {
+            // With a wait but no minimum, the leader responds at once and does not wait for a download from the archive.
+            fetch(places, of: partitions, from: node, waitMilliseconds: min(message.maxWaitMs, 1), bytes: 0...bytesMax) { [self] found in
+                for (place, data) in zip(places, found) {
+                    results.append((place.index, accept(data, at: place.index, from: node, partitions)))
+                }
+                open -= 1
+                if open == 0 { done(results) }
+            }
+        }
+    }
+
+    private func accept(_ data: PartitionData?, at index: Int, from node: NodeID, _ partitions: FetchedPartitions) -> PartitionData {
+        guard let data, data.errorCode != .notLeaderOrFollower else {
+            if !isRemote(index), partitions.data[index].errorCode.isNone { return partitions.data[index] }
+            sources[index] = .some(nil)
+            return partitions.emptyData(at: index, error: .notLeaderOrFollower)
+        }
+        sources[index] = node
+        if (data.records?.count ?? 0) > 0 { withRecords.insert(index) } else { withRecords.remove(index) }
+        return data
+    }
+
+    /// Sends a long poll to the leader of each remote partition.
+    /// - Parameter didChange: called in a later turn when the fetch should read again, unless ``cancel()`` is called first.
+    func wait(for partitions: FetchedPartitions, until deadline: Instant, bytesMax: Int, didChange: @escaping () -> Void) {
+        var asked: [NodeID: [(index: Int, offset: Int64)]] = [:]
+        for (index, source) in sources.sorted(by: { $0.key < $1.key }) {
+            guard let source, let end = partitions.waitPosition(at: index)?.offset else { continue }
+            asked[source, default: []].append((index, withRecords.contains(index) ? end : partitions.offsets[index]))
+        }
+        let runtime = forwarder.runtime
+        if !leaderless.isEmpty { timer = runtime.setTimer(at: runtime.now + Self.leaderPollInterval, didChange) }
+        let milliseconds = Int32(clamping: (deadline - runtime.now).milliseconds + 1)
+        for (node, places) in asked.sorted(by: { $0.key < $1.key }) {
+            fetch(places, of: partitions, from: node, waitMilliseconds: milliseconds, bytes: 1...max(1, bytesMax)) { [self] found in
+                for (place, data) in zip(places, found) where place.offset == partitions.offsets[place.index] {
+                    if let data, data.errorCode.isNone { polled[place.index] = (node, data) }
+                }
+                didChange()
+            }
+        }
+    }
+
+    /// Ends the reads and long polls in flight.
+    func cancel() {
+        if let timer = timer.take() { forwarder.runtime.cancelTimer(timer) }
+        for channel in busy { channel.close() }
+        busy = []
+    }
+
+    /// Call after the response.
+    func didRespond() { session.noteFetch(lacksLeader: !leaderless.isEmpty) }
+
+    /// - Parameter bytes: the minimum and the maximum size of the records.
+    private func fetch(
+        _ places: [(index: Int, offset: Int64)], of partitions: FetchedPartitions, from node: NodeID, waitMilliseconds: Int32,
+        bytes: ClosedRange<Int>, done: @escaping ([PartitionData?]) -> Void
+    ) {
+        let spares = request.connection.coreConnections.answersAreFull || request.connection.requestsInFlight > Self.pipelineMax
+        var fetch = FetchRequest()
+        (fetch.maxWaitMs, fetch.minBytes, fetch.isolationLevel) = (waitMilliseconds, Int32(bytes.lowerBound), message.isolationLevel)
+        fetch.maxBytes = Int32(
+            clamping: min(bytes.upperBound, spares ? Self.sparingBytesMax : forwarder.shared.limits.forwarding.fetchBytesMax))
+        for (index, offset) in places {
+            let target = partitions.targets[index]
+            if fetch.topics.last.map({ $0.topic == target.key.topic && $0.topicId == target.key.topicID }) != true {
+                fetch.topics.append(.with { ($0.topic, $0.topicId) = (target.key.topic, target.key.topicID) })
+            }
+            fetch.topics[fetch.topics.count - 1].partitions.append(
+                .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (target.key.partition, offset, target.bytesMax) })
+        }
+        let keys = places.map { partitions.targets[$0.index].key }
+        let channel = session.takeFetchChannel(to: node)
+        busy.append(channel)
+        // The first version with topic ids, or the last with names. This node converts the records for older clients.
+        channel.send(fetch, version: request.version >= 13 ? 13 : 12, clientID: request.clientID) { [self] reply in
+            busy.removeAll { $0 === channel }
+            session.returnFetchChannel(channel, to: node)
+            let found = (reply.response?.responses ?? []).flatMap { topic in
+                topic.partitions.map { (FetchTarget.Key(topic: topic.topic, topicID: topic.topicId, partition: $0.partitionIndex), $0) }
+            }
+            done(matchResults(found, to: keys))
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import DequeModule
+import Environment
+import KafkaProtocol
+import NIOCore
+import Replication
+
+/// The result of a forwarded request.
+struct ForwardedReply<Response> {
+    /// Nil if the channel has ended first.
+    var response: Response?
+    /// Whether the request may have taken effect although it has no response, or its response says that the node does not lead.
+    var isInDoubt: Bool
+}
+
+/// The entry node's end of a channel: a Kafka connection to a serving node on behalf of one client. Confined to its core.
+final class ForwardingChannel: ChannelEnd {
+    /// Forwarded requests have the correlation id 0. The serving node responds with this one instead if the request is in doubt, because
+    /// Kafka's error codes do not tell a rejected request from one with an unknown outcome.
+    static let correlationInDoubt: Int32 = 1
+
+    private let id: UInt64
+    private weak var link: ForwardingLink?
+    private unowned let connections: CoreConnections
+    private var splitter = FrameSplitter()
+    /// Each gets its response frame.
+    private var pending = Deque<(ForwardedReply<ByteBuffer>) -> Void>()
+
+    init(on link: ForwardingLink, for connection: Connection) {
+        (id, self.link, connections) = (link.makeChannelID(), link, connection.coreConnections)
+        link.add(self, as: id)
+        let client = ForwardedClient(
+            remote: connection.remote, listener: connection.listener.rawValue, principalType: connection.principal.type,
+            principalName: connection.principal.name, softwareName: connection.clientSoftware?.name ?? "",
+            softwareVersion: connection.clientSoftware?.version ?? "")
+        link.send(.open(channel: id, client))
+    }
+
+    var isOpen: Bool { link != nil }
+
+    var hasPendingRequests: Bool { !pending.isEmpty }
+
+    /// Sends a request over the open channel.
+    /// - Parameter done: called in the order of the requests, unless ``close(isByClient:hasFetched:)`` is called first.
+    func send<Message: RequestMessage>(
+        _ message: Message, version: Int16, clientID: String?, done: @escaping (ForwardedReply<Message.Response>) -> Void
+    ) {
+        let encoded: WireOutput
+        do throws(ProtocolError) {
+            encoded = try message.frame(correlationId: 0, clientId: clientID, version: version, with: &connections.writer)
+        } catch {
+            connections.environment.log(.warning, "cannot encode \(Message.apiKey) v\(version) to forward it: \(error)")
+            return done(ForwardedReply(response: nil, isInDoubt: false))
+        }
+        // Joining copies the batches. The leader writes offsets into the bytes that it gets, and a retry needs the originals.
+        guard let frame = encoded.joined() else { violated("a request must be in memory") }
+        link?.send(.data(channel: id, frame))
+        let headerBytes = Message.apiKey.responseHeaderVersion(version) >= 1 ? 5 : 4
+        pending.append { [unowned connections] reply in
+            guard var body = reply.response else { return done(ForwardedReply(response: nil, isInDoubt: reply.isInDoubt)) }
+            body.moveReaderIndex(forwardBy: min(headerBytes, body.readableBytes))
+            let response: Message.Response
+            do throws(ProtocolError) {
+                response = try Message.Response.decode(body, version: version)
+            } catch {
+                connections.environment.log(.warning, "cannot decode the response to a forwarded \(Message.apiKey) v\(version): \(error)")
+                return done(ForwardedReply(response: nil, isInDoubt: true))
+            }
+            done(ForwardedReply(response: response, isInDoubt: reply.isInDoubt))
+        }
+    }
+
+    /// Closes the channel, and drops its pending requests.
+    func close(isByClient: Bool = false, hasFetched: Bool = false) {
+        link.take()?.close(id, isByClient: isByClient, hasFetched: hasFetched)
+        pending.removeAll()
+    }
+
+    // MARK: - ChannelEnd
+
+    func received(_ bytes: ByteBuffer) {
+        splitter.append(bytes)
+        while isOpen {
+            let step = splitter.next(frameBytesMax: Int(Int32.max))
+            if case .needsBytes = step { return }
+            guard case .frame(let frame) = step, let done = pending.popFirst() else {
+                connections.environment.log(.warning, "a serving node has sent bytes that are not the response to a forwarded request")
+                link?.close(id)
+                return ended(.broken)
+            }
+            let correlationID = frame.getInteger(at: frame.readerIndex, as: Int32.self)
+            done(ForwardedReply(response: frame, isInDoubt: correlationID == Self.correlationInDoubt))
+        }
+    }
+
+    func ended(_ ending: ChannelEnding) {
+        link = nil
+        let isInDoubt = if case .neverConnected = ending { false } else { true }
+        while let done = pending.popFirst() { done(ForwardedReply(response: nil, isInDoubt: isInDoubt)) }
+    }
+}

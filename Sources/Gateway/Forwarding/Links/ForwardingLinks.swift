@@ -1,0 +1,172 @@
+package import Environment
+package import Replication
+
+/// The forwarding links of one core: those that it has opened to serving nodes, and those that entry nodes have opened to it. Confined to
+/// its core.
+///
+/// A node also has links to itself, so that a request takes the same path wherever its leader is.
+package final class ForwardingLinks {
+    /// The period of acknowledgements and probes while there are links.
+    private static let tickInterval: Duration = .milliseconds(50)
+    /// An entry node probes a link that has been silent for this long.
+    private static let keepAliveInterval: Duration = .milliseconds(500)
+
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let connections: CoreConnections
+    private lazy var random = runtime.environment.random(for: "forwarding")
+    private var links: [ForwardingLink.Key: ForwardingLink] = [:]
+    private var dirty: [ForwardingLink] = []
+    private var isTicking = false
+
+    init(runtime: CoreRuntime, shared: GatewayShared, connections: CoreConnections) {
+        (self.runtime, self.shared, self.connections) = (runtime, shared, connections)
+    }
+
+    /// The link to a serving node. It is opened if there is none.
+    func link(to node: NodeID) -> ForwardingLink {
+        let key = ForwardingLink.Key(isOutgoing: true, node: node, core: runtime.index)
+        return links[key] ?? open(key, id: random.next(), token: 0)
+    }
+
+    /// Closes the link to a node that has become unresponsive, so that its requests go to the new leaders.
+    package func peerLost(_ node: NodeID) {
+        if let link = links[ForwardingLink.Key(isOutgoing: true, node: node, core: runtime.index)] { drop(link) }
+    }
+
+    private func open(_ key: ForwardingLink.Key, id: UInt64, token: UInt64) -> ForwardingLink {
+        let link = ForwardingLink(
+            key, id: id, token: token, windowBytes: shared.limits.forwarding.windowBytes, owner: self, at: runtime.now)
+        links[key] = link
+        if !isTicking { scheduleTick() }
+        if key.isOutgoing { greet(link) }
+        return link
+    }
+
+    private func drop(_ link: ForwardingLink) {
+        guard links[link.key] === link else { return }
+        links[link.key] = nil
+        connections.answerBytes -= link.bytesCounted
+        for channel in link.channels.keys.sorted() { link.end(channel, link.token == 0 ? .neverConnected : .broken) }
+    }
+
+    // MARK: - Receiving
+
+    package func receive(_ packet: ForwardingPacket, from node: NodeID) {
+        let key = ForwardingLink.Key(isOutgoing: !packet.isFromEntry, node: node, core: packet.core)
+        guard let link = key.isOutgoing ? outgoingLink(for: packet, key) : incomingLink(for: packet, key) else { return }
+        link.heardAt = runtime.now
+        let messages = link.stream.receive(
+            .init(signal: packet.signal, acknowledged: packet.acknowledged, first: packet.first, messages: packet.messages))
+        flushSoon(link)
+        for message in messages {
+            switch message {
+            case .open(let channel, let client):
+                if !key.isOutgoing, link.channels[channel] == nil {
+                    ServedChannel.open(channel, on: link, for: client, connections: connections, runtime: runtime, mutant: shared.mutant)
+                }
+            case .data(let channel, let bytes): link.channels[channel]?.received(bytes)
+            case .close(let channel, let isByClient, let hasFetched):
+                link.end(channel, isByClient ? .clientClosed(hasFetched: hasFetched) : .broken)
+            }
+        }
+    }
+
+    private func outgoingLink(for packet: ForwardingPacket, _ key: ForwardingLink.Key) -> ForwardingLink? {
+        guard let link = links[key], link.id == packet.link else { return nil }
+        if link.token == 0 { link.token = packet.token }
+        guard link.token == packet.token else { return nil }
+        guard packet.signal == .reset else { return link }
+        drop(link)
+        return nil
+    }
+
+    private func incomingLink(for packet: ForwardingPacket, _ key: ForwardingLink.Key) -> ForwardingLink? {
+        // The entry node may have given up a link that was silent for so long, and may have retried its requests elsewhere.
+        if let link = links[key], isSilent(link) { drop(link) }
+        let known = links[key]
+        if packet.token == 0 {
+            guard packet.messages.isEmpty else { return nil }
+            if let known, known.id == packet.link { return known }
+            if let known { drop(known) }
+            return open(key, id: packet.link, token: random.next() | 1)
+        }
+        if let known, known.id == packet.link, known.token == packet.token { return known }
+        transmit(.init(signal: .reset, acknowledged: 0, first: 0), key, id: packet.link, token: packet.token)
+        return nil
+    }
+
+    // MARK: - Sending
+
+    func flushSoon(_ link: ForwardingLink) {
+        guard !link.isDirty else { return }
+        link.isDirty = true
+        dirty.append(link)
+        runtime.requestTurn()
+    }
+
+    /// Sends the messages of this turn. Call it after the connections have been flushed.
+    func flush() {
+        guard !dirty.isEmpty else { return }
+        for link in dirty {
+            link.isDirty = false
+            guard links[link.key] === link else { continue }
+            connections.answerBytes += link.stream.bytesQueued - link.bytesCounted
+            link.bytesCounted = link.stream.bytesQueued
+            guard link.token != 0 else { continue }
+            for segment in link.stream.takeSegments() { transmit(segment, link.key, id: link.id, token: link.token) }
+        }
+        dirty.removeAll(keepingCapacity: true)
+    }
+
+    /// Asks the serving node for a token.
+    private func greet(_ link: ForwardingLink) {
+        transmit(.init(signal: .probe, acknowledged: 0, first: 0), link.key, id: link.id, token: 0)
+    }
+
+    private func transmit(_ segment: ReliableStream.Segment, _ key: ForwardingLink.Key, id: UInt64, token: UInt64) {
+        let packet = ForwardingPacket(
+            isFromEntry: key.isOutgoing, core: key.core, link: id, token: token, signal: segment.signal,
+            acknowledged: segment.acknowledged, first: segment.first, messages: segment.messages)
+        if key.node == shared.node {
+            shared.receive(packet, from: key.node)
+        } else {
+            shared.peers.send(PeerFrame(.forwarding, notes: [.forwarded(packet)]), to: key.node)
+        }
+    }
+
+    // MARK: - Timers
+
+    private func isSilent(_ link: ForwardingLink) -> Bool { runtime.now - link.heardAt > shared.limits.forwarding.silenceMax }
+
+    private func scheduleTick() {
+        isTicking = true
+        _ = runtime.setTimer(at: runtime.now + Self.tickInterval) { [weak self] in self?.tick() }
+    }
+
+    private func tick() {
+        for (key, link) in links.sorted(by: { $0.key < $1.key }) {
+            let isUnused = link.channels.isEmpty && link.stream.bytesQueued == 0
+            if key.isOutgoing, isUnused || shared.nodes.isLost(key.node) {
+                drop(link)
+            } else if isSilent(link) {
+                if key.isOutgoing { runtime.environment.log(.warning, "node \(key.node) does not respond on the forwarding connection") }
+                drop(link)
+            } else if link.token == 0 {
+                greet(link)
+            } else {
+                link.stream.tick()
+                if key.isOutgoing, runtime.now - link.heardAt > Self.keepAliveInterval { link.stream.probe() }
+                flushSoon(link)
+            }
+        }
+        if links.isEmpty { isTicking = false } else { scheduleTick() }
+    }
+}
+
+extension GatewayShared {
+    /// Passes a packet to the core that has its link. Any thread.
+    package func receive(_ packet: ForwardingPacket, from node: NodeID) {
+        inboxes[packet.core % inboxes.count].post { $0.forwardingLinks.receive(packet, from: node) }
+    }
+}

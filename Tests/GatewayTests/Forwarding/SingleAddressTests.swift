@@ -1,0 +1,290 @@
+import Authorization
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import Node
+import NodeFixtures
+import Replication
+import Testing
+
+@testable import Gateway
+
+/// Three nodes whose listener is a single-address listener. The topic `wide` has one partition on all nodes, and `narrow` has one partition
+/// on each node.
+private final class SingleAddressCluster {
+    let cluster: ClusterFixture
+
+    init(mutant: Mutant? = nil, hasACLs: Bool = false) throws {
+        cluster = try ClusterFixture(nodes: 3) { configuration in
+            configuration.settings["single.address.listeners"] = "plaintext"
+            configuration.settings["group.initial.rebalance.delay.ms"] = "0"
+            configuration.mutant = mutant
+            var authorization = Authorizer.Settings()
+            authorization.superUsers = [Name("\(Principal.anonymous)")]
+            configuration.authorization = hasACLs ? authorization : nil
+        }
+        var request = CreateTopicsRequest.with { $0.timeoutMs = 5000 }
+        request.topics = [
+            .with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("wide", 1, 3) },
+            .with {
+                ($0.name, $0.numPartitions, $0.replicationFactor) = ("narrow", -1, -1)
+                $0.assignments = (0..<3 as Range<Int32>).map { index in .with { ($0.partitionIndex, $0.brokerIds) = (index, [index + 1]) } }
+            },
+        ]
+        #expect(try connect(to: 1).send(request, version: 7).topics.map(\.errorCode) == [.none, .none])
+        try cluster.advance(by: .milliseconds(200))
+    }
+
+    func connect(to node: Int32) throws -> ClusterConnection { try ClusterConnection(to: node, of: cluster) }
+
+    /// The leader of `wide` or the coordinator of all groups, and another node.
+    func roles(ofGroups: Bool = false) throws -> (leader: Int32, entry: Int32) {
+        let gateway = try #require(cluster.members.values.first).node.gateway
+        let image = gateway.metadata.current
+        let group = try #require(ofGroups ? image.shards?.group(for: "g") : image.topics["wide"]?.partitions[0].group)
+        let leader = try #require(gateway.leaders.leader(of: group)).node.rawValue
+        return (leader, leader % 3 + 1)
+    }
+}
+
+private func produce(_ topic: String, _ partitions: [Int32] = [0], acks: Int16 = -1, sequence: Int32? = nil, bytes: Int = 10) throws
+    -> ProduceRequest
+{
+    var options = RecordBatchBuilder.Options()
+    if let sequence { (options.producerID, options.producerEpoch, options.baseSequence) = (5, 0, sequence) }
+    var builder = RecordBatchBuilder(options)
+    try builder.append(key: nil, value: ByteBuffer(repeating: 1, count: bytes), timestamp: 1_700_000_000_000)
+    let batch = try builder.finish()
+    var request = ProduceRequest.with { ($0.acks, $0.timeoutMs) = (acks, 10_000) }
+    request.topicData = [.with { $0.name = topic }]
+    request.topicData[0].partitionData = partitions.map { index in .with { ($0.index, $0.records) = (index, .bytes(batch)) } }
+    return request
+}
+
+private func fetch(_ topic: String, _ partitions: [Int32] = [0], from offset: Int64 = 0, waitMs: Int32 = 0) -> FetchRequest {
+    var request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (waitMs, 1, [.with { $0.topic = topic }]) }
+    request.topics[0].partitions = partitions.map { index in
+        .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes, $0.currentLeaderEpoch) = (index, offset, 1 << 20, 77) }
+    }
+    return request
+}
+
+private func latest(_ topic: String) -> ListOffsetsRequest {
+    .with { $0.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.timestamp = -1 }]) }] }
+}
+
+private func commit(_ offset: Int64) -> OffsetCommitRequest {
+    .with { ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitions) = ("wide", [.with { $0.committedOffset = offset }]) }]) }
+}
+
+extension ProduceResponse {
+    fileprivate var offsets: [Int64] { responses.flatMap(\.partitionResponses).map(\.baseOffset) }
+    fileprivate var codes: [ErrorCode] { responses.flatMap(\.partitionResponses).map(\.errorCode) }
+}
+
+extension FetchResponse {
+    fileprivate var codes: [ErrorCode] { responses.flatMap(\.partitions).map(\.errorCode) }
+    fileprivate var haveRecords: [Bool] { responses.flatMap(\.partitions).map { ($0.records?.count ?? 0) > 0 } }
+}
+
+@Suite struct SingleAddressTests {
+    @Test func everyNodeServesEveryRequestAsOneBroker() throws {
+        let nodes = try SingleAddressCluster()
+        let broker = NodeID.singleAddress.rawValue
+        for node in 1...3 as ClosedRange<Int32> {
+            let (client, round) = (try nodes.connect(to: node), Int64(node - 1))
+            let metadata = try client.send(MetadataRequest.with { $0.topics = nil }, version: 12)
+            #expect(metadata.brokers.map(\.nodeId) == [broker] && metadata.controllerId == broker)
+            #expect(metadata.topics.flatMap(\.partitions).allSatisfy { $0.leaderId == broker && $0.leaderEpoch == -1 })
+            #expect(try client.send(FindCoordinatorRequest.with { $0.key = "g" }, version: 3).nodeId == broker)
+
+            let produced = try client.send(try produce("narrow", [2, 0, 9, 1]), version: 11)
+            #expect(produced.offsets == [round, round, -1, round] && produced.codes[2] == .unknownTopicOrPartition)
+            for version in [2, 12] as [Int16] {
+                #expect(try client.send(fetch("narrow", [0, 1, 2], from: round), version: version).haveRecords == [true, true, true])
+            }
+            #expect(try client.send(fetch("narrow", [0, 1, 2], from: 50), version: 12).codes.allSatisfy { $0 == .offsetOutOfRange })
+            #expect(try client.send(latest("narrow"), version: 7).topics[0].partitions[0].offset == round + 1)
+
+            #expect(try client.send(commit(round), version: 8).topics[0].partitions[0].errorCode == .none)
+            let offsets = try client.send(
+                OffsetFetchRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = ("g", nil) }] }, version: 8)
+            #expect(offsets.groups[0].topics[0].partitions[0].committedOffset == round)
+            #expect(try client.send(ListGroupsRequest(), version: 4).groups.map(\.groupId) == ["g"])
+            let directories = try client.send(DescribeLogDirsRequest.with { $0.topics = nil }, version: 4).results
+            #expect(directories.map { $0.logDir.prefix(7) } == ["node-1:", "node-2:", "node-3:"])
+        }
+    }
+
+    @Test func aLongPollEndsWhenALocalOrARemotePartitionHasRecords() throws {
+        let nodes = try SingleAddressCluster()
+        let (consumer, producer) = (try nodes.connect(to: 1), try nodes.connect(to: 2))
+        for (written, asked) in [(2, [0, 1, 2]), (0, [0, 1])] as [(Int32, [Int32])] {
+            let poll = try consumer.submit(fetch("narrow", asked, waitMs: 20_000), version: 12)
+            try nodes.cluster.advance(by: .milliseconds(200))
+            #expect(!consumer.hasResponse)
+            _ = try producer.send(try produce("narrow", [written]), version: 11)
+            #expect(consumer.hasResponse)
+            #expect(try consumer.receive(poll).haveRecords == asked.map { $0 == written })
+        }
+    }
+
+    @Test func aFollowerServesItsRecordsAndAsksTheLeaderForLaterOnes() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, entry) = try nodes.roles()
+        let (producer, consumer) = (try nodes.connect(to: leader), try nodes.connect(to: entry))
+        _ = try producer.send(try produce("wide"), version: 11)
+        try nodes.cluster.advance(by: .milliseconds(200))
+
+        nodes.cluster.isolated = [entry]
+        let local = try consumer.submit(fetch("wide"), version: 12)
+        nodes.cluster.settle()
+        #expect(consumer.hasResponse)
+        #expect(try consumer.receive(local).haveRecords == [true])
+
+        for _ in 0..<2 { _ = try producer.send(try produce("wide"), version: 11) }
+        let ahead = try consumer.submit(fetch("wide", from: 2), version: 12)
+        nodes.cluster.settle()
+        #expect(!consumer.hasResponse)
+        nodes.cluster.isolated = []
+        let response = try consumer.receive(ahead)
+        #expect(response.codes == [.none] && response.haveRecords == [true])
+    }
+
+    @Test(arguments: [nil, Mutant.forwardedBatchOvertakes])
+    func pipelinedBatchesKeepTheirOrderThroughAnElection(mutant: Mutant?) throws {
+        let nodes = try SingleAddressCluster(mutant: mutant)
+        let (leader, entry) = try nodes.roles()
+        let client = try nodes.connect(to: entry)
+        try nodes.cluster.stop(leader)
+        let first = try client.submit(try produce("wide"), version: 11)
+        nodes.cluster.settle()
+        let second = try client.submit(try produce("wide"), version: 11)
+        let offsets = try client.receive(first).offsets + client.receive(second).offsets
+        #expect(offsets == (mutant == nil ? [0, 1] : [1, 0]))
+    }
+
+    /// The leader dies after its followers have got the batch, and before it responds.
+    @Test(arguments: [(nil, false), (nil, true), (.forwardedBatchRepeated, false)] as [(Mutant?, Bool)])
+    func aBatchWithAnUnknownOutcomeIsRetriedOnlyIfItIsIdempotent(mutant: Mutant?, isIdempotent: Bool) throws {
+        let nodes = try SingleAddressCluster(mutant: mutant)
+        let (leader, entry) = try nodes.roles()
+        let client = try nodes.connect(to: entry)
+        _ = try client.send(latest("wide"), version: 7)
+        let pending = try client.submit(try produce("wide", sequence: isIdempotent ? 0 : nil), version: 11)
+        for node in [entry, leader] {
+            nodes.cluster.run(node)
+            nodes.cluster.deliver()
+        }
+        nodes.cluster.isolated = [leader]
+        try nodes.cluster.stop(leader)
+        let response = try client.receive(pending)
+        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .notLeaderOrFollower])
+        #expect(try client.send(latest("wide"), version: 7).topics[0].partitions[0].offset == (mutant == nil ? 1 : 2))
+    }
+
+    @Test func aBatchWithoutAcknowledgementOutlivesItsConnectionAndHoldsMemoryOnBothNodes() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, entry) = try nodes.roles()
+        let client = try nodes.connect(to: entry)
+        _ = try client.send(latest("wide"), version: 7)
+        try client.submit(try produce("wide", acks: 0, bytes: 5000), version: 11)
+        client.connection.closedByPeer()
+        nodes.cluster.run(entry)
+        nodes.cluster.deliver()
+        nodes.cluster.run(leader)
+        #expect([entry, leader].allSatisfy { (nodes.cluster.members[$0]?.node.budget.bytesUsed ?? 0) > 5000 })
+        #expect(try nodes.connect(to: entry).send(fetch("wide", waitMs: 1000), version: 12).haveRecords == [true])
+        #expect(nodes.cluster.members.values.allSatisfy { $0.node.budget.bytesUsed == 0 })
+    }
+
+    @Test(arguments: [nil, Mutant.forwardedPrincipalLost])
+    func theServingNodeAuthorizesTheClientsOwnPrincipalAndAddress(mutant: Mutant?) throws {
+        let nodes = try SingleAddressCluster(mutant: mutant, hasACLs: true)
+        let acl = CreateAclsRequest.AclCreation.with {
+            ($0.resourceType, $0.resourceName, $0.resourcePatternType) = (2, "narrow", 3)
+            ($0.principal, $0.host, $0.operation, $0.permissionType) = ("User:alice", "192.0.2.1", 4, 3)
+        }
+        _ = try nodes.connect(to: 1).send(CreateAclsRequest.with { $0.creations = [acl] }, version: 3)
+        try nodes.cluster.advance(by: .milliseconds(200))
+        let codes = try [("alice", "192.0.2.1:1"), ("alice", "192.0.2.2:1"), ("bob", "192.0.2.1:1")].flatMap { name, remote in
+            try ClusterConnection(to: 1, of: nodes.cluster, as: Principal(name: name), from: remote)
+                .send(try produce("narrow", [1]), version: 11).codes
+        }
+        #expect(codes == (mutant == nil ? [.none, .topicAuthorizationFailed, .topicAuthorizationFailed] : [.none, .none, .none]))
+    }
+
+    @Test func onlyTheEntryNodeChargesQuotas() throws {
+        let nodes = try SingleAddressCluster()
+        let entry = AlterClientQuotasRequest.EntryData.with {
+            $0.entity = [.with { ($0.entityType, $0.entityName) = ("client-id", "tester") }]
+            $0.ops = [.with { ($0.key, $0.value) = ("producer_byte_rate", 1000) }]
+        }
+        _ = try nodes.connect(to: 1).send(AlterClientQuotasRequest.with { $0.entries = [entry] }, version: 1)
+        try nodes.cluster.advance(by: .milliseconds(200))
+        // The burst allowance is 10,000 bytes on each node.
+        let throttled = try [1, 2, 1].map {
+            try nodes.connect(to: $0).send(try produce("narrow", [1], bytes: 7000), version: 11).throttleTimeMs > 0
+        }
+        #expect(throttled == [false, false, true])
+    }
+
+    @Test func aHeldHeartbeatIsReleasedByTheNextRequestAndSurvivesItsCoordinator() throws {
+        let nodes = try SingleAddressCluster()
+        let (coordinator, entry) = try nodes.roles(ofGroups: true)
+        let client = try nodes.connect(to: entry)
+        let heartbeat = try join(client)
+        _ = try client.send(heartbeat, version: 4)
+        try nodes.cluster.advance(by: .seconds(1))
+
+        let held = try client.submit(heartbeat, version: 4)
+        nodes.cluster.settle()
+        #expect(!client.hasResponse)
+        let next = try client.submit(MetadataRequest(), version: 12)
+        nodes.cluster.settle()
+        #expect(client.hasResponse)
+        #expect(try client.receive(held).errorCode == .none)
+        _ = try client.receive(next)
+
+        try nodes.cluster.advance(by: .seconds(1))
+        let orphaned = try client.submit(heartbeat, version: 4)
+        try nodes.cluster.stop(coordinator)
+        #expect(try client.receive(orphaned).errorCode == .none)
+    }
+
+    @Test(arguments: [true, false])
+    func onlyTheClientsOwnDisconnectShortensItsSession(isClientGone: Bool) throws {
+        let nodes = try SingleAddressCluster()
+        let (coordinator, entry) = try nodes.roles(ofGroups: true)
+        let client = try nodes.connect(to: entry)
+        _ = try join(client)
+        _ = try client.send(fetch("wide"), version: 12)
+        if isClientGone { client.connection.closedByPeer() } else { try nodes.cluster.stop(entry) }
+        try nodes.cluster.advance(by: .seconds(9))
+        let described = try nodes.connect(to: coordinator).send(DescribeGroupsRequest.with { $0.groups = ["g"] }, version: 5)
+        #expect(described.groups[0].members.map(\.clientHost) == (isClientGone ? [] : ["/198.51.100.7"]))
+    }
+
+    @Test func aNodeThatIsCutOffRespondsWithAnErrorAndClosesTheConnection() throws {
+        let nodes = try SingleAddressCluster()
+        let client = try nodes.connect(to: 1)
+        nodes.cluster.isolated = [1]
+        #expect(try client.send(try produce("narrow", [1]), version: 11).codes == [.notLeaderOrFollower])
+        #expect(client.output.closes == [true])
+    }
+
+    /// Makes the client the only member of `g`.
+    private func join(_ client: ClusterConnection) throws -> HeartbeatRequest {
+        _ = try client.send(
+            ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("librdkafka", "2.5.0") }, version: 3)
+        var join = JoinGroupRequest.with { ($0.groupId, $0.sessionTimeoutMs, $0.rebalanceTimeoutMs) = ("g", 60_000, 60_000) }
+        (join.protocolType, join.protocols) = ("test", [.with { $0.name = "any" }])
+        let joined = try client.send(join, version: 3)
+        let sync = SyncGroupRequest.with { ($0.groupId, $0.generationId, $0.memberId) = ("g", joined.generationId, joined.memberId) }
+        #expect(try client.send(sync, version: 3).errorCode == .none)
+        return .with { ($0.groupId, $0.generationId, $0.memberId) = ("g", joined.generationId, joined.memberId) }
+    }
+}

@@ -1,0 +1,20 @@
+import Environment
+import Testing
+
+@testable import Simulator
+
+/// Seeds 8, 21 and 34 of `SimulationTests` use a single-address listener too, but have neither transactions nor the consumer protocol.
+@Suite struct SingleAddressSimulationTests {
+    @Test(arguments: [4, 6] as [UInt64])
+    func transactionsAndTheConsumerProtocolWorkThroughRandomNodes(seed: UInt64) throws {
+        let world = SimulatedWorld(seed: seed) { profile in
+            profile.resize(to: 3)
+            profile.duration = .seconds(5)
+            profile.useSingleAddress(seed: seed)
+        }
+        defer { world.end() }
+        try world.live()
+        #expect(world.profile.traffic.transactors > 0 || world.coverage[.partitionHandedOver] != nil)
+        #expect(world.answerCount > 100)
+    }
+}
