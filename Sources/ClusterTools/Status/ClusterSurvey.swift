@@ -99,6 +99,9 @@ struct ClusterSurvey {
     }
 
     private func contact(with node: Int32) -> HealthFacts.Node.Contact {
+        if view.isSingleAddress {
+            return bootstrapAccounts.contains(where: { $0.node == node && otherCluster(of: $0) == nil }) ? .responds : .notTried
+        }
         guard let address = view.broker(node)?.address, let response = responses[node] else { return .notTried }
         func leads(to other: String) -> HealthFacts.Node.Contact { .leadsElsewhere(address: "\(address)", to: other) }
         switch response {
@@ -123,11 +126,6 @@ struct ClusterSurvey {
     func otherCluster(of account: NodeAccount) -> String? {
         view.clusterID == nil || account.clusterID == view.clusterID ? nil : account.clusterID
     }
-}
-
-extension ClusterView {
-    /// Whether this view comes from a single-address listener, which presents the whole cluster as one broker.
-    var isSingleAddress: Bool { brokers.count == 1 && brokers[0].id == NodeID.singleAddress.rawValue }
 }
 
 extension NodeReport {
