@@ -34,6 +34,7 @@ extension ServeOptions {
         var options = try ServeOptions(places: earlier.places)
         options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)
+        try options.placeEphemeralData(environment)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)
         options.node.firstUsers = try FirstUser.read(options.given).map { [$0] } ?? []
         for (name, password) in kafka.firstUsers where !options.node.firstUsers.contains(where: { $0.name == name }) {
