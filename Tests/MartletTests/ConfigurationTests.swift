@@ -97,7 +97,7 @@ struct ConfigurationTests {
             "node.state: drained",
             "m.yaml: node.state is stored in the cluster's metadata and cannot be set here: see martlet cluster --help"
         ),
-        ("broker.id: 1\nnode.id: 1", "m.yaml: broker.id and node.id are the same setting: give only one of them"),
+        ("broker.id: 2\nnode.id: 1", "m.yaml: broker.id and node.id are the same setting: give only one of them"),
         (
             "listener.name.PLAINTEXT.ssl.key.password: a\nlistener.name.plaintext.ssl.key.password: b",
             "m.yaml: listener.name.PLAINTEXT.ssl.key.password and listener.name.plaintext.ssl.key.password are the same setting: give only one of them"
@@ -158,7 +158,8 @@ struct ConfigurationTests {
     }
 
     @Test func everySettingOfMartletsOwnIsAFlag() throws {
-        for key in OwnKey.allCases {
+        #expect(try Serve.parse(["--ephemeral"]).flags == [Setting(key: "ephemeral", value: "true", source: .flag("--ephemeral"))])
+        for key in OwnKey.allCases where key != .ephemeral {
             let flags = try Serve.parse([key.flagName, "x"]).flags
             #expect(flags == [Setting(key: key.rawValue, value: "x", source: .flag(key.flagName))])
         }

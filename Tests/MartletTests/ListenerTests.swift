@@ -32,6 +32,21 @@ struct ListenerTests {
         #expect(options.listeners[2].security == .tls(expected))
     }
 
+    @Test func theProxyProtocolIsExpectedOnlyOnTheNamedListeners() throws {
+        let listen = "listen: PLAINTEXT://0.0.0.0:1,SSL://0.0.0.0:2\ntls.certificate: a\n"
+        let open = try options(listen + "proxy.protocol.listeners: ssl")
+        #expect(open.listeners.map { $0.trustedProxies?.count } == [nil, 1])
+        #expect(open.warnings.contains { $0.contains("can claim any address") })
+        let guarded = try options(listen + "proxy.protocol.listeners: SSL\nproxy.protocol.trusted.addresses: 10.0.0.0/8,10.1.1.1")
+        #expect(guarded.listeners.map { $0.trustedProxies?.count } == [nil, 2])
+        #expect(!guarded.warnings.contains { $0.contains("can claim any address") })
+        let wrong = [
+            "proxy.protocol.listeners: OTHER", "proxy.protocol.trusted.addresses: 10.0.0.1",
+            "proxy.protocol.listeners: SSL\nproxy.protocol.trusted.addresses: balancer.example.com",
+        ]
+        for settings in wrong { #expect(throws: ConfigurationError.self) { try options(listen + settings) } }
+    }
+
     @Test func oneHostIsAdvertisedForAllListenersEachWithItsPort() throws {
         let options = try options("listen: PLAINTEXT://:1,SSL://:2\nadvertised: here\ntls.certificate: a")
         #expect(options.listeners.map { $0.advertisedAddress(hostName: "never").address.description } == ["here:1", "here:2"])
@@ -78,7 +93,6 @@ struct ListenerTests {
         ("\(tokens)keys.json", "expected an address like https://"),
         ("\(tokens)ftp://a/b", "expected an address like https://"),
         ("\(tokens)https://a/b\n\(module)unsecuredValidatorRequiredScope=x;", "for unsigned tokens"),
-        ("\(tokens)https://a/b\n\(module)ssl.truststore.location=a ssl.truststore.type=JKS;", "must be PEM"),
         (
             "\(tokens)https://a/b\nlistener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class: com.example.Validator",
             "com.example.Validator is not supported"
@@ -90,7 +104,7 @@ struct ListenerTests {
         ("listen: PLAINTEXT://:1,SSL://:2\nadvertised: a:3\ntls.certificate: a", "a host for all listeners"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: required", "needs the CAs that issue clients' certificates"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: maybe", "expected one of none, requested, required"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: JKS", "expected one of PEM"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: PKCS11", "expected PEM or PKCS12"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "expected a list of TLS_AES_128_GCM_SHA256"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "cipher suites cannot be chosen separately"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.principal.mapping.rules: RULE:x", "RULE:PATTERN/REPLACEMENT/"),
