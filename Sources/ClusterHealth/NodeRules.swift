@@ -17,8 +17,10 @@ struct NodeRules {
         for node in facts.nodes {
             problems += node.securityProblems.map { reported($0, by: node.id) }
             guard let report = node.report else { continue }
-            problems += report.problems.map { reported($0, by: node.id) }
-            problems += upkeep(report, of: node.id)
+            let own = report.problems.map { reported($0, by: node.id) } + upkeep(report, of: node.id)
+            // Such a node's uploads fail as well, but the object store is not to blame.
+            let isBarred = own.contains { $0.kind.barsArchive }
+            problems += own.filter { !isBarred || $0.kind != .notArchived }
         }
         return problems
     }
@@ -89,7 +91,7 @@ struct NodeRules {
     private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
         var severity = HealthProblem.Severity.degraded
         if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
-        if problem.kind == .notArchived { severity = .warning }
+        if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
         if problem.kind == .diskFull { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }

@@ -181,6 +181,10 @@ extension BrokerConfigs {
         "archive.id", .string, "", .any, .ofCluster, isToldOnlyWhenSet: true,
         "The id of the archive that the cluster owns. The controller sets it. A node whose prefix holds another archive, or none, writes nothing there. Delete it to begin a new archive."
     )
+    package static let archiveTakeoverEpoch = key(
+        "archive.takeover.epoch", .optionalInt, nil, .atLeast(0), .ofCluster, isToldOnlyWhenSet: true,
+        "Set it to the archive's owner epoch, which the health verdict names, to let a cluster that was started from a backup continue the archive from its own state. 0 lets an upgraded cluster claim an empty prefix. The controller then removes it."
+    )
     package static let archiveUsersEnable = key(
         "archive.users.enable", .boolean, "true", .any, .dynamic, isToldOnlyWhenSet: true,
         "Whether the archive's manifest has the users' SCRAM credentials, so that a restore can recreate them. They are salted hashes, but whoever can read them can test guesses of the passwords."

@@ -4,34 +4,46 @@ import Gateway
 import KafkaProtocol
 import RecordLog
 import Replication
+import Storage
 
 /// Finds out whether this node's cluster owns the archive, and tells the operator if it does not. Runs on the home core.
 ///
 /// It asks the store when the node starts and for each flush, and repeats that only while the answer is no. After a yes, `OwnedArchive`
 /// asks before writes. A cluster below `FeatureLevel.archiveManifest` cannot own an archive, but it stops if another cluster does.
 final class ArchiveOwnerWatch: CoreService {
+    /// The latest check of the owner. Each case has why the last finished one failed, or nil.
+    private enum Check {
+        /// None has ended since the metadata changed.
+        case due(failure: String?)
+        /// - `isOutdated`: the metadata has changed since it began.
+        case running(failure: String?, isOutdated: Bool)
+        /// - `next`: when it may be repeated.
+        case ended(failure: String?, next: Instant)
+
+        var failure: String? {
+            switch self {
+            case .due(let failure), .running(let failure, _), .ended(let failure, _): failure
+            }
+        }
+
+        var isRunning: Bool { if case .running = self { true } else { false } }
+    }
+
     private static let interval: Duration = .seconds(1)
-    private static let pauseMax: Duration = .seconds(30)
     /// How long the controller may take to claim the archive before the other nodes report that they are waiting.
     private static let claimTimeMax: Duration = .seconds(30)
     private static let problemKey = "archive owner"
 
     private let context: CoreContext
     private let store: OwnedArchive
+    private let participant: Int
     private var next = Instant.origin
-    private var nextCheck = Instant.origin
-    private var pause = ArchiveOwnerWatch.interval
-    private var isChecking = false
+    private var check = Check.due(failure: nil)
+    private var pause = RetryPause(ArchiveOwnerWatch.interval ... .seconds(30))
     private var hasMetadataChanged = true
-    private var archiveID = ""
     /// Since when the cluster has had a topic that writes to the archive; nil if it has none.
     private var neededSince: Instant?
-    /// Why the last check failed.
-    private var failure: String?
     private var problem: NodeProblem?
-    private var usesManifest = false
-    private var hasChecked = false
-    private let participant: Int
     /// The latest flush for which a check has begun.
     private var flushSerial = 0
 
@@ -47,52 +59,64 @@ final class ArchiveOwnerWatch: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         let serial = context.node.gateway.archive.flushes.serial(at: now)
-        let isFlushNew = serial ?? 0 > flushSerial && !isChecking
+        let isFlushNew = serial ?? 0 > flushSerial && !check.isRunning
         guard now >= next || isFlushNew else { return next }
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
         let image = context.gateway.metadata
         if hasMetadataChanged, image.clusterID != .zero { adopt(image, at: now) }
         let standing = store.standing
-        if standing.refusal == nil { pause = Self.interval }
+        if standing.refusal == nil { pause.reset() }
         if isFlushNew { flushSerial = serial ?? 0 }
-        if !isChecking, isFlushNew && neededSince != nil || now >= nextCheck && needsCheck(standing, isFlushing: serial != nil) { check() }
+        if isFlushNew && neededSince != nil || isCheckDue(standing, isFlushing: serial != nil, at: now) { beginCheck() }
         report(standing, at: now)
         if serial != nil { context.node.gateway.archive.flushes.note(flushProgress(image), serial: flushSerial, from: participant) }
         return next
     }
 
-    private func needsCheck(_ standing: OwnedArchive.Standing, isFlushing: Bool) -> Bool {
+    private func isCheckDue(_ standing: OwnedArchive.Standing, isFlushing: Bool, at now: Instant) -> Bool {
+        var hasAnswer = false
+        switch check {
+        case .due: break
+        case .running: return false
+        case .ended(let failure, let next):
+            guard now >= next else { return false }
+            hasAnswer = failure == nil
+        }
         switch standing {
-        case .owned: isFlushing && failure != nil
-        case .foreign, .misplaced: neededSince != nil
-        case .unknown where usesManifest: neededSince != nil || !archiveID.isEmpty
-        case .unknown: neededSince != nil && (!hasChecked || isFlushing && failure != nil)
+        case .owned: return isFlushing && check.failure != nil
+        case .foreign, .misplaced: return neededSince != nil
+        case .outdated: return true
+        case .unknown where store.expected.usesManifest: return neededSince != nil || !store.expected.archiveID.isEmpty
+        case .unknown: return neededSince != nil && !hasAnswer
         }
     }
 
     /// A flush must not succeed because of what an idle node remembers, or because nobody leads the settings and the offsets.
     private func flushProgress(_ image: MetadataImage) -> ArchiveFlushes.Progress {
         guard neededSince != nil else { return ArchiveFlushes.Progress() }
-        guard !isChecking else { return ArchiveFlushes.Progress(waiting: 1) }
+        guard !check.isRunning else { return ArchiveFlushes.Progress(waiting: 1) }
         let shared = context.node.gateway
         let hasLeaders = shared.leaders.leader(of: .metadata) != nil && shared.leaderlessShards(image) == 0
-        return ArchiveFlushes.Progress(failing: failure == nil && shared.archive.obstacle == nil && hasLeaders ? 0 : 1)
+        return ArchiveFlushes.Progress(failing: check.failure == nil && shared.archive.obstacle == nil && hasLeaders ? 0 : 1)
     }
 
     private func adopt(_ image: MetadataImage, at now: Instant) {
         hasMetadataChanged = false
-        archiveID = context.node.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
-        if !usesManifest, image.featureLevel >= FeatureLevel.archiveManifest { (usesManifest, neededSince) = (true, nil) }
-        context.node.gateway.archive.expect(clusterID: "\(image.clusterID)", archiveID: archiveID)
+        var expected = OwnedArchive.Expectation()
+        (expected.clusterID, expected.mark) = ("\(image.clusterID)", ArchiveMark(in: image))
+        expected.archiveID = context.node.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
+        expected.usesManifest = image.featureLevel >= FeatureLevel.archiveManifest
+        if expected.usesManifest != store.expected.usesManifest { neededSince = nil }
+        store.expect(expected)
         neededSince = image.topics.values.contains(where: \.writesToArchive) ? neededSince ?? now : nil
         // A restore takes over the archive, and then creates topics.
-        (nextCheck, pause) = (now, Self.interval)
+        check = check.isRunning ? .running(failure: check.failure, isOutdated: true) : .due(failure: check.failure)
+        pause.reset()
     }
 
-    private func check() {
-        isChecking = true
-        let (store, asked) = (store, archiveID)
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
+    private func beginCheck() {
+        check = .running(failure: check.failure, isOutdated: false)
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store] _ -> String? in
             do throws(ObjectStoreError) {
                 try store.check()
                 return nil
@@ -100,23 +124,30 @@ final class ArchiveOwnerWatch: CoreService {
                 return "\(error)"
             }
         } done: { [weak self] (failure: String?) in
-            guard let self else { return }
-            if let failure, failure != self.failure { context.environment.log(.warning, "cannot read the archive's owner: \(failure)") }
-            (isChecking, self.failure, next) = (false, failure, .origin)
-            if failure == nil { hasChecked = true }
-            if asked == archiveID { (nextCheck, pause) = (context.environment.clock.now + pause, min(pause * 2, Self.pauseMax)) }
+            guard let self, case .running(let former, let isOutdated) = check else { return }
+            if let failure, failure != former { context.environment.log(.warning, "cannot read the archive's owner: \(failure)") }
+            check = isOutdated ? .due(failure: failure) : .ended(failure: failure, next: context.environment.clock.now + pause.failed())
+            next = .origin
             context.wake()
         }
     }
 
+    // MARK: - Reporting
+
     private func report(_ standing: OwnedArchive.Standing, at now: Instant) {
-        var obstacle = standing.refusal
-        if standing == .unknown {
+        let usesManifest = store.expected.usesManifest
+        var (obstacle, current) = (standing.refusal, neededSince == nil ? nil : problem(with: standing))
+        switch standing {
+        case .unknown:
             let isOverdue = neededSince.map { now - $0 >= Self.claimTimeMax } ?? false
-            obstacle = usesManifest ? failure ?? (isOverdue ? obstacle : nil) : nil
+            obstacle = usesManifest ? check.failure ?? (isOverdue ? obstacle : nil) : nil
+        case .outdated(_, _, let isRecorded):
+            // A cluster at an older feature level cannot record it, but its controller does not lag behind.
+            let isCertain = isRecorded || !usesManifest && context.gateway.controller?.isLeading == true
+            (obstacle, current) = isCertain ? (obstacle, problem(with: standing)) : (nil, nil)
+        case .owned, .foreign, .misplaced: break
         }
         context.node.gateway.archive.note(obstacle: obstacle)
-        let current = neededSince == nil ? nil : Self.problem(with: standing)
         guard current != problem else { return }
         if let current {
             context.environment.log(.error, "\(current.text): \(current.remedy)")
@@ -127,19 +158,29 @@ final class ArchiveOwnerWatch: CoreService {
         context.node.problems.set(Self.problemKey, current)
     }
 
-    private static func problem(with standing: OwnedArchive.Standing) -> NodeProblem? {
+    private func problem(with standing: OwnedArchive.Standing) -> NodeProblem? {
+        let text = standing.refusal ?? ""
         switch standing {
-        case .unknown, .owned: nil
+        case .unknown, .owned: return nil
+        case .foreign where store.expected.archiveID.isEmpty:
+            return NodeProblem(
+                .archiveNotOwned, text,
+                remedy: "if this cluster has never used the archive, give it a prefix of its own; "
+                    + "if its topics were restored into that cluster, move the clients there and stop this one")
         case .foreign:
-            NodeProblem(
-                .archiveNotOwned, standing.refusal ?? "",
-                remedy: "if the topics were restored into that cluster, move the clients there and stop this one; "
-                    + "if this cluster has never used the archive, give it a prefix of its own")
+            return NodeProblem(
+                .archiveNotOwned, text, remedy: "that cluster has restored the topics: move the clients there, and stop this one")
         case .misplaced:
-            NodeProblem(
-                .archiveMisplaced, standing.refusal ?? "",
+            return NodeProblem(
+                .archiveMisplaced, text,
                 remedy: "give every node the same archive settings, or copy the archive to the new location; "
-                    + "to begin a new archive without the old one's objects, delete the cluster setting \(BrokerConfigs.archiveID.name)")
+                    + "to begin a new archive with the records on the nodes, delete the cluster setting \(BrokerConfigs.archiveID.name)")
+        case .outdated(let scope, _, _):
+            return NodeProblem(
+                .archiveAhead, text,
+                remedy: "if this is a copy of a running cluster, stop it; to get the archive's newer records, restore them into a new "
+                    + "cluster; to discard them and continue from this cluster's state, run "
+                    + "`martlet cluster configure \(BrokerConfigs.archiveTakeoverEpoch.name)=\(scope.ownerEpoch)`")
         }
     }
 }

@@ -5,6 +5,7 @@ import KafkaProtocol
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// On the controller, claims an archive that has no owner, and keeps the cluster's part of the manifest up to date. Runs on the home core.
 ///
@@ -17,7 +18,7 @@ final class ClusterArchiver: CoreService {
         var written: (version: UInt64, ownerEpoch: UInt32, content: ClusterManifest)?
         var archiveID = ""
         var attempts: Int64 = 0
-        var failures = 0
+        var pause = RetryPause(.seconds(1) ... .seconds(32))
         var pausedUntil = Instant.origin
         let sweeper: DeletedTopicSweeper
     }
@@ -104,7 +105,7 @@ final class ClusterArchiver: CoreService {
 
     private var flushProgress: ArchiveFlushes.Progress {
         guard let leadership, !topics.isEmpty, leadership.written?.version ?? 0 < flushing.version else { return ArchiveFlushes.Progress() }
-        let isFailing = leadership.failures > 0 || context.node.gateway.archive.obstacle != nil
+        let isFailing = leadership.pause.failures > 0 || context.node.gateway.archive.obstacle != nil
         return ArchiveFlushes.Progress(waiting: isFailing ? 0 : 1, failing: isFailing ? 1 : 0)
     }
 
@@ -114,9 +115,14 @@ final class ClusterArchiver: CoreService {
             let isCurrent = leadership.written?.version == image.version && leadership.written?.ownerEpoch == epoch
             if !isCurrent || !deletions.isEmpty || !leadership.sweeper.swept.isEmpty { write(image, broker, epoch, leadership) }
         } else if store.standing == .unknown, broker[BrokerConfigs.archiveID].isEmpty {
-            let ours =
-                topics.values.sorted { $0.name < $1.name }.map { ClusterManifest.Topic($0) } + deletions.filter(\.isRecent).map(\.topic)
-            if !ours.isEmpty { claim(for: "\(image.clusterID)", having: ours, leadership.term) }
+            let ours = topics.values.sorted { $0.name < $1.name }.map { ClusterManifest.Topic($0) }
+            let deleted = deletions.filter(\.isRecent).map(\.topic)
+            // A cluster with a mark has had an archive, so the operator has deleted its id in order to begin a new one.
+            let isConfirmed = ArchiveMark(in: image) != nil || broker[BrokerConfigs.archiveTakeoverEpoch] == 0
+            let claim = ArchiveClaim(
+                for: "\(image.clusterID)", topics: ours, deleted: deleted,
+                expectsObjects: !isConfirmed && context.node.gateway.archive.hasObjects)
+            if !ours.isEmpty || !deleted.isEmpty { make(claim, for: "\(image.clusterID)", leadership.term) }
         } else {
             // ``ArchiveOwnerWatch`` reports why.
             context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
@@ -126,25 +132,25 @@ final class ClusterArchiver: CoreService {
     /// Ends a job. A failure is reported, and delays the next one.
     private func finish(_ term: Term, failure: String?) {
         isBusy = false
-        guard leadership?.term == term, let failures = leadership?.failures else { return }
-        if let failure, failures == 0 { context.environment.log(.warning, failure) }
+        guard leadership?.term == term else { return }
+        if let failure, leadership?.pause.failures == 0 { context.environment.log(.warning, failure) }
         context.node.gateway.archive.note(trouble: failure, of: Self.troubleKey)
-        leadership?.failures = failure == nil ? 0 : failures + 1
-        if failure != nil { leadership?.pausedUntil = context.environment.clock.now + Self.interval * (1 << min(failures, 5)) }
+        if failure == nil {
+            leadership?.pause.reset()
+        } else if let pause = leadership?.pause.failed() {
+            leadership?.pausedUntil = context.environment.clock.now + pause
+        }
     }
 
     // MARK: - Claiming the archive
 
-    private func claim(for clusterID: String, having ours: [ClusterManifest.Topic], _ term: Term) {
+    private func make(_ claim: ArchiveClaim, for clusterID: String, _ term: Term) {
         var random = context.environment.random(for: "archive id")
         let (store, newID) = (store.base, "\(KafkaUUID.random(using: &random))")
         isBusy = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Result<ArchiveOwner, ObjectStoreError> in
             do {
-                if let owner = try ArchiveOwner.read(in: store) { return .success(owner) }
-                if let refusal = try Self.refusal(toClaim: store, having: ours) { return .failure(.notOwner(refusal)) }
-                return .success(
-                    try ArchiveOwner.take(from: nil, for: clusterID, newArchiveID: newID, at: environment.clock.wallTime, in: store))
+                return .success(try claim.make(newArchiveID: newID, at: environment.clock.wallTime, in: store))
             } catch {
                 return .failure(error as? ObjectStoreError ?? .notOwner("\(error)"))
             }
@@ -157,22 +163,16 @@ final class ClusterArchiver: CoreService {
         }
     }
 
-    /// Why the cluster must not claim an archive that has no owner; nil if it may. Blocks.
-    private static func refusal(toClaim store: any ObjectStore, having ours: [ClusterManifest.Topic]) throws -> String? {
-        guard let other = try store.list("topics/", after: nil).first else { return nil }
-        // An archive of Martlet 0.2.0 has no owner. It is this cluster's if it has objects of one of its topics.
-        let hasOwn = try ours.contains { try !store.list(ArchivePlace.prefix(ofTopic: $0.folder, id: $0.id), after: nil).isEmpty }
-        return hasOwn ? nil : "it holds the topics of another cluster, such as \(other); restore them, or use another prefix"
-    }
-
     /// Stores the archive's id in the metadata. From then on, a node with another prefix writes nothing.
     private func record(_ owner: ArchiveOwner, _ term: Term) {
         guard let controller = context.gateway.controller else { return finish(term, failure: nil) }
         let name = BrokerConfigs.archiveID.name
         controller.perform { image -> MetadataDecision<Void> in
             guard image.brokerConfigs[MetadataImage.clusterDefaults]?[name] ?? "" == "" else { return MetadataDecision([], ()) }
-            let update = ConfigUpdate(name: name, value: owner.archiveID)
-            return MetadataDecision([.setBrokerConfigs(node: MetadataImage.clusterDefaults, [update])], ())
+            let updates = [
+                ConfigUpdate(name: name, value: owner.archiveID), ConfigUpdate(name: BrokerConfigs.archiveTakeoverEpoch.name, value: nil),
+            ]
+            return MetadataDecision([.setBrokerConfigs(node: MetadataImage.clusterDefaults, updates)], ())
         } done: { [weak self] result in
             if case .failure(let error) = result {
                 self?.finish(term, failure: "cannot record the archive's id: \(error)")
@@ -211,6 +211,7 @@ final class ClusterArchiver: CoreService {
                 if let outcome = written.outcome {
                     current.sweeper.adopt(outcome.deletedTopics, ownerEpoch: ownerEpoch, forgetting: swept)
                     logAbandoned(outcome.abandoned)
+                    if outcome.hasChanged { context.node.gateway.archive.noteClusterWrite() }
                 }
                 finish(term, failure: nil)
             case .failure(let error):

@@ -27,6 +27,26 @@ extension ObjectStore {
         }
     }
 
+    /// For how much longer a topic's objects are kept, because a restore or a takeover has inherited them. Blocks.
+    /// - Returns: nil if they may be deleted.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package func inheritanceLeft(ofTopicID id: String, partitions: Int32, keep: Duration, at now: WallTime) throws -> Duration? {
+        guard partitions > 0, let owner = try ArchiveOwner.read(in: self) else { return nil }
+        for partition in 0..<partitions {
+            let place = ArchivePlace(topic: "", topicID: id, partition: partition)
+            for epoch in stride(from: owner.epoch, to: 0, by: -1) {
+                let stored = try StoredManifest(PartitionManifest.name(of: place, ownerEpoch: epoch), restoredEpoch: nil, in: self)
+                guard let ages = stored.head?.ages else { continue }
+                let isOwners = epoch == owner.epoch
+                if let left = isOwners ? ages.inheritanceLeft(of: keep, at: now) : ObjectAges.left(of: keep, since: owner.since, at: now) {
+                    return left
+                }
+                break
+            }
+        }
+        return nil
+    }
+
     /// Deletes the objects and the manifests of a deleted topic: those that the store lists, and those that the manifests name. Blocks.
     /// - Parameter ownerEpoch: of the archive's current owner.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.

@@ -10,7 +10,7 @@ import Replication
 /// old one.
 package final class PartitionArchiver {
     package struct Job {
-        enum Kind { case restore, manifest, upload, tidy, compact, merge }
+        enum Kind { case restore, manifest, refill, upload, tidy, compact, merge }
 
         let kind: Kind
         /// Jobs with a higher number run first.
@@ -30,11 +30,12 @@ package final class PartitionArchiver {
     private let generations = ObjectGenerations()
     private let uploads: ArchiveUploads
     private let manifest: ManifestUpdater
+    private let refiller: ArchiveRefiller
     private let tidier: ArchiveTidier
     private let merger: ArchiveMerger
     private lazy var restorer = PartitionRestorer(partition)
     package let compactor: ArchiveCompactor
-    /// A restore, a step of a compaction or a merge is running. Each changes the list of objects, so they exclude each other.
+    /// A restore, a refill, a step of a compaction or a merge is running. Each changes the list of objects, so they exclude each other.
     private var isRewriting = false
     /// Of the restore.
     private var backoff = StoreBackoff()
@@ -44,7 +45,8 @@ package final class PartitionArchiver {
 
     init(_ partition: PartitionState, aborts: AbortIndexer) {
         self.partition = partition
-        manifest = ManifestUpdater(partition)
+        refiller = ArchiveRefiller(partition)
+        manifest = ManifestUpdater(partition, refiller: refiller)
         tidier = ArchiveTidier(partition, manifest: manifest)
         uploads = ArchiveUploads(partition, aborts: aborts, generations: generations)
         merger = ArchiveMerger(partition)
@@ -71,10 +73,13 @@ package final class PartitionArchiver {
     }
 
     /// Why records do not reach the archive.
-    package var uploadTrouble: String? { backoff.trouble ?? obstacle ?? uploads.backoff.trouble ?? manifest.backoff.trouble }
+    package var uploadTrouble: String? {
+        let causes = [backoff.trouble, obstacle, uploads.backoff.trouble, manifest.backoff.trouble, refiller.backoff.trouble]
+        return causes.compactMap { $0 }.first
+    }
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
-    package var manifestEnd: Int64? { partition.usesManifest ? manifest.written?.extent.end : partition.archiveEnd }
+    package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
 
     // MARK: - Flushing
 
@@ -90,7 +95,9 @@ package final class PartitionArchiver {
             uploads.retryNow()
             manifest.retryNow()
         }
-        if let manifestEnd, manifestEnd >= flushing.end { return .done }
+        // The response to the flush must already have the report of absent objects.
+        let isReported = partition.leadership.map { $0.absentObjects.isEmpty || $0.missingObjects != nil } ?? true
+        if let manifestEnd, manifestEnd >= flushing.end, isReported { return .done }
         return uploadTrouble == nil && partition.environment.archive != nil ? .waiting : .failing
     }
 
@@ -102,16 +109,16 @@ package final class PartitionArchiver {
         if partition.isToBeRestored { return isRewriting || now < backoff.pausedUntil ? nil : Job(kind: .restore, urgency: .max) }
         guard partition.mayChangeArchive else { return nil }
         obstacle = access.obstacle
-        guard partition.usesManifest ? access.ownerEpoch != nil : !access.isForeign, tidier.prepare(isRewriting: isRewriting) else {
-            return nil
-        }
-        if manifest.isDue(at: now, access, isSettled: uploads.isIdle && !compactor.isRunning) {
-            return Job(kind: .manifest, urgency: .max - 1)
-        }
+        if partition.usesManifest, let scope = access.scope { manifest.aim(at: scope, in: access.store) }
+        partition.leadership?.archiveCheck = !refiller.isIdle ? .refilling : manifestEnd == nil ? .pending : .passed
+        guard partition.usesManifest ? access.scope != nil : !access.isBarred, tidier.prepare(isRewriting: isRewriting) else { return nil }
+        let bytes = 2 * Int64(partition.limits.archive.objectBytesMax)
+        if manifest.isDue(at: now, isSettled: uploads.isIdle && !compactor.isRunning) { return Job(kind: .manifest, urgency: .max - 1) }
+        if !isRewriting, refiller.isDue(at: now) { return Job(kind: .refill, urgency: refiller.waitingBytes, bytes: bytes) }
+        guard !partition.usesManifest || manifest.permitsUploads else { return nil }
         if let job = uploads.nextJob(at: now) { return job }
         if tidier.isDue(at: now, isSettled: uploads.isIdle && !isRewriting) { return Job(kind: .tidy, urgency: 0) }
-        guard !isRewriting else { return nil }
-        let bytes = 2 * Int64(partition.limits.archive.objectBytesMax)
+        guard !isRewriting, manifestEnd != nil else { return nil }
         if compactor.isRunning { return now >= compactor.backoff.pausedUntil ? Job(kind: .compact, urgency: 0, bytes: bytes) : nil }
         return merger.isDue(at: now) ? Job(kind: .merge, urgency: -1, bytes: bytes) : nil
     }
@@ -122,9 +129,9 @@ package final class PartitionArchiver {
     ///   - done: called on this core when the job has succeeded or failed.
     package func run(_ job: Job, _ access: ArchiveAccess, progress: @escaping () -> Void, done: @escaping () -> Void) {
         guard let epoch = partition.leadership?.epoch else { return done() }
+        let store = access.store
         // A cluster at an older feature level has no manifest, and cannot become the owner.
-        let owned = partition.usesManifest ? access.store : nil
-        let store: any ObjectStore = owned ?? access.store.base
+        let owned = partition.usesManifest ? store : nil
         func rewriting() -> () -> Void {
             isRewriting = true
             return { [self] in
@@ -134,7 +141,8 @@ package final class PartitionArchiver {
         }
         switch job.kind {
         case .restore: restore(from: access.store.base, epoch, rewriting())
-        case .manifest: manifest.write(access, epoch: epoch, done: done)
+        case .manifest: manifest.write(epoch: epoch, done: done)
+        case .refill: refiller.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .upload: uploads.start(to: store, owned, epoch: epoch, progress: progress, done: done)
         case .tidy: tidier.run(in: access.store, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
