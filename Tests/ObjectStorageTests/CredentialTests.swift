@@ -62,7 +62,7 @@ struct CredentialTests {
         let script = ScriptedStore { request, number in
             if request.url.hasSuffix("/c") { return Self.document("key\(number)") }
             let isRevoked = number > 1 && request.headers["authorization"].joined().contains("key0")
-            return isRevoked ? StoreResponse(400, code: "ExpiredToken") : StoreResponse(200, "abc")
+            return isRevoked ? StoreResponse(400, code: "ExpiredToken") : StoreResponse(200, "abc", ["ETag": "\"1\""])
         }
         let store = try script.open { $0.credentials = container }
         _ = try store.read("a")

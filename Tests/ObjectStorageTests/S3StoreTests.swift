@@ -132,7 +132,8 @@ struct S3StoreTests {
     }
 
     @Test func oddNamesAreListedAndAddressed() throws {
-        let script = ScriptedStore { _, _ in Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81%zz%4"]) }
+        let listing = Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81%zz%4"])
+        let script = ScriptedStore { _, number in number == 0 ? listing : Self.stored }
         let store = try script.open()
         #expect(try store.list("", after: "a &") == ["a&b", "a b+\u{19}", "\u{301}%zz%4"])
         _ = try store.read("x/a b?#")
