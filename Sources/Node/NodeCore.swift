@@ -81,6 +81,7 @@ package final class NodeCore: CoreBody {
             LogCompactor(context, at: now),
             selfRepair,
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
+            isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,
             isHome ? store.map { ClusterArchiver(context, store: $0) } : nil,
             archive,
             store.map { OffsetExporter(context, store: $0) },

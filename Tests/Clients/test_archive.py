@@ -23,6 +23,8 @@ QUICK = {
     "archive": "s3://records/test",
     "limits.archive.object-bytes-max": "100000",
     "limits.archive.delay-max-ms": "300",
+    "limits.archive.keep-inherited-ms": "1",
+    "limits.archive.keep-replaced-ms": "1",
     "log.retention.check.interval.ms": "300",
 }
 ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "100000", "segment.bytes": "1048576"}

@@ -51,6 +51,8 @@ package struct ArchiveInventory: Sendable {
 
     /// nil if the archive is empty, or was written by Martlet 0.2.0.
     package let owner: ArchiveOwner?
+    /// The owner whose state the rest describes. It is ``owner``, unless a restore is repeated from an earlier one.
+    package let source: ArchiveOwner?
     package let manifest: ClusterManifest?
     /// nil if the owner did not get the archive by a restore.
     package let handover: Handover?
@@ -68,14 +70,19 @@ package struct ArchiveInventory: Sendable {
     }
 
     /// Blocks.
+    /// - Parameter ownerEpoch: describe the archive as this earlier owner left it. 0 stands for Martlet 0.2.0.
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
-    package init(reading store: any ObjectStore) throws {
-        let owner = try ArchiveOwner.read(in: store)
-        self.owner = owner
+    package init(reading store: any ObjectStore, ownerEpoch: UInt32? = nil) throws {
+        let latest = try ArchiveOwner.read(in: store)
+        var owner = latest
+        if let ownerEpoch, ownerEpoch < latest?.epoch ?? 0 {
+            owner = ownerEpoch == 0 ? nil : try ArchiveOwner.read(epoch: ownerEpoch, in: store)
+        }
+        (self.owner, source) = (latest, owner)
         // The points come before any partition's manifest, which therefore reaches them even if the owner is running.
         published = try stride(from: owner?.epoch ?? 0, to: 0, by: -1).compactMap { try Self.readPoint(ownerEpoch: $0, in: store) }
         handover = try owner.flatMap { try Handover.read(of: $0, in: store) }
-        let manifest = try owner.flatMap { try ClusterManifest.read(ownerEpoch: $0.epoch, in: store) }
+        let manifest = latest == nil ? nil : try ClusterManifest.read(ownerEpoch: owner?.epoch ?? 0, in: store)
         self.manifest = manifest
         var listed = try Self.listObjects(in: store)
         var entries = (manifest?.topics ?? []).map { topic in
@@ -152,7 +159,7 @@ package struct ArchiveInventory: Sendable {
     /// Set if the cluster manifest of an owner that has come as far as a recovery point is lost.
     package var manifestLoss: String? {
         guard let newest = published.first,
-            manifest == nil || manifest?.clusterID != newest.clusterID && newest.clusterID == owner?.clusterID
+            manifest == nil || manifest?.clusterID != newest.clusterID && newest.clusterID == source?.clusterID
         else { return nil }
         let result =
             manifest == nil
@@ -163,7 +170,7 @@ package struct ArchiveInventory: Sendable {
     /// The owner epochs of the cluster manifests that a restore into a cluster applies, the newest first.
     package func waitingManifestEpochs(for target: String) -> [UInt32] {
         let earlier = handover?.manifestEpochs ?? []
-        guard owner?.clusterID != target, let manifest, !earlier.contains(manifest.ownerEpoch) else { return earlier }
+        guard source?.clusterID != target, let manifest, !earlier.contains(manifest.ownerEpoch) else { return earlier }
         return manifest.clusterID.isEmpty ? earlier : [manifest.ownerEpoch] + earlier
     }
 

@@ -54,7 +54,7 @@ final class OffsetExporter: CoreService {
     private var next = Instant.origin
     private var nextRound = Instant.origin
     private var isWriting = false
-    private var failures = 0
+    private var pause = RetryPause(OffsetExporter.interval * 2...OffsetExporter.roundIntervalMax)
     private var shards: [RaftGroupID: Shard] = [:]
     /// The topics whose readers get a file; nil after the metadata has changed.
     private var archived: Set<String>?
@@ -80,7 +80,7 @@ final class OffsetExporter: CoreService {
 
     private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
 
-    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp && !archive.isForeign }
+    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp && !archive.standing.isBarred }
 
     func turn(at now: Instant) -> Instant? {
         let serial = context.node.gateway.archive.flushes.serial(at: now)
@@ -95,7 +95,8 @@ final class OffsetExporter: CoreService {
         if serial != nil {
             // While the cluster is claiming the archive, the round has to wait for the outcome.
             let isClaiming = !mayWrite && archived?.isEmpty == false && context.node.gateway.archive.obstacle == nil
-            let progress = ArchiveFlushes.Progress(waiting: isWriting || isClaiming ? 1 : 0, failing: !isWriting && failures > 0 ? 1 : 0)
+            let progress = ArchiveFlushes.Progress(
+                waiting: isWriting || isClaiming ? 1 : 0, failing: !isWriting && pause.failures > 0 ? 1 : 0)
             context.node.gateway.archive.flushes.note(progress, serial: flushSerial, from: participant)
         }
         return next
@@ -161,7 +162,7 @@ final class OffsetExporter: CoreService {
     private func writeNext() {
         let exports = takeExports()
         guard !exports.isEmpty else { return updateIndexes() }
-        let store: any ObjectStore = usesManifest ? archive : archive.base
+        let store = archive
         isWriting = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { [ownerEpoch] environment in
             Self.write(exports, ownerEpoch: ownerEpoch, at: environment.clock.wallTime, to: store)
@@ -237,9 +238,10 @@ final class OffsetExporter: CoreService {
     private var problemKey: String { "offset files \(context.index)" }
 
     private func succeed() {
-        if failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: nil, of: problemKey) }
+        if pause.failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: nil, of: problemKey) }
         if isLossReported { context.node.problems.set(problemKey, nil) }
-        (failures, isLossReported) = (0, false)
+        isLossReported = false
+        pause.reset()
     }
 
     private func retry(_ exports: ArraySlice<Export>, after failure: String) {
@@ -250,10 +252,9 @@ final class OffsetExporter: CoreService {
         for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
         round = []
         let text = "committed offsets cannot be copied into the archive: \(failure)"
-        if failures == 0 { context.environment.log(.warning, text) }
-        failures += 1
-        if failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: text, of: problemKey) }
-        nextRound = context.environment.clock.now + min(Self.roundIntervalMax, Self.interval * (1 << min(failures, 5)))
+        if pause.failures == 0 { context.environment.log(.warning, text) }
+        nextRound = context.environment.clock.now + pause.failed()
+        if pause.failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: text, of: problemKey) }
     }
 
     /// Blocks.

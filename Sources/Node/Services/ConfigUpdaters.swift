@@ -74,6 +74,8 @@ extension PartitionSettings {
         archive?.isReadOnly = origin.isReadOnly
         archive?.skipsGaps = origin.skipsGaps
         archive?.recoveryEnds = origin.ends
+        archive?.restoredEpoch = origin.epoch
+        archive?.restoredOwnerEpoch = origin.ownerEpoch
         // The origin can be long, and a later restore sets its own.
         archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
         if origin.isReadOnly { archive?.takesRecords = false }

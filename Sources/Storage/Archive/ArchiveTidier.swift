@@ -10,6 +10,8 @@ import Replication
 /// Replay names the objects that are deleted or replaced. A listing finds the *strays*: objects that a leader uploaded but never logged, or
 /// did not get to delete. An object is deleted only after the manifest has been written without it, and the store has then confirmed that
 /// the cluster still owns the archive. A cluster that takes over therefore finds every object that the manifest names.
+///
+/// Two kinds of objects wait first: those that were inherited from an earlier owner (`ObjectAges`), and ``ReplacedObjects``.
 final class ArchiveTidier {
     private struct Obsolete {
         var name: String
@@ -27,6 +29,11 @@ final class ArchiveTidier {
     private var obsolete = Deque<Obsolete>()
     /// Listed files of the manifest, which may or may not be in use.
     private var manifestFiles: [String] = []
+    private var replaced = ReplacedObjects()
+    /// The owner epoch under which the objects were found to be obsolete.
+    private var scope: OwnedArchive.Scope?
+    /// Inherited objects are being kept. A listing finds them again afterwards.
+    private var keepsInherited = false
     private var isRunning = false
     private var listedAt = Instant.origin
     private(set) var backoff = StoreBackoff()
@@ -46,17 +53,26 @@ final class ArchiveTidier {
         if leadership.hasLeftArchive, partition.settings.archive != nil {
             // Tiered storage is enabled again, and new uploads may get the names of objects that were to be deleted.
             guard !isRunning else { return false }
-            (obsolete, leadership.obsoleteObjects) = ([], [])
+            (obsolete, replaced, leadership.obsoleteObjects) = ([], ReplacedObjects(), [])
             (leadership.hasLeftArchive, leadership.mustTidyArchive) = (false, true)
             manifest.forget()
         }
+        if partition.usesManifest {
+            // Only the manifest tells what has to be kept.
+            guard let written = manifest.written else { return true }
+            guard adopt(written, leadership) else { return false }
+        }
         if !isRewriting, !leadership.strayObjects.isEmpty { judgeStrays(leadership) }
         let place = partition.settings.place
-        var names = leadership.obsoleteObjects.map { place.name(of: $0) }
+        var names = release(leadership.obsoleteObjects).map { place.name(of: $0) }
         leadership.obsoleteObjects = []
         if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
-            let writer = PartitionManifestWriter(place, ownerEpoch: written.ownerEpoch, pageObjects: 1)
-            let unused = manifestFiles.filter { !written.files.contains($0) && writer.isOutdated($0, forLeader: leadership.epoch) }
+            let (writer, used) = (
+                PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1), written.outcome.files
+            )
+            let unused = manifestFiles.filter {
+                !used.contains($0) && writer.isOutdated($0, forLeader: leadership.epoch, keepsEarlierOwners: keepsInherited)
+            }
             if !unused.isEmpty { leadership.archiveRemovals += 1 }
             (names, manifestFiles) = (names + unused, [])
         }
@@ -67,6 +83,38 @@ final class ArchiveTidier {
             leadership.mustTidyArchive = true
         }
         return true
+    }
+
+    /// - Returns: false if a job of an earlier owner epoch has to end first.
+    private func adopt(_ written: ManifestUpdater.Written, _ leadership: PartitionLeadership) -> Bool {
+        if written.scope != scope {
+            guard !isRunning else { return false }
+            if scope != nil { (obsolete, replaced, manifestFiles, leadership.mustTidyArchive) = ([], ReplacedObjects(), [], true) }
+            (scope, backoff) = (written.scope, StoreBackoff())
+        }
+        let left = written.outcome.ages.inheritanceLeft(
+            of: partition.limits.archive.keepInherited, at: partition.environment.clock.wallTime)
+        let keeps = left != nil && !hasLeft && partition.mutant != .inheritedObjectsDeletedAtOnce
+        if keepsInherited, !keeps { leadership.mustTidyArchive = true }
+        keepsInherited = keeps
+        return true
+    }
+
+    /// Takes objects that have become obsolete.
+    /// - Returns: those of them, and of the earlier ones, that need not be kept any longer.
+    private func release(_ objects: [ArchivedName]) -> [ArchivedName] {
+        guard partition.usesManifest, let outcome = manifest.written?.outcome else { return objects }
+        let (now, archive, logStart) = (partition.environment.clock.now, partition.image.archive, hasLeft ? .max : partition.logStart)
+        var released: [ArchivedName] = []
+        for object in objects where !keepsInherited || object.epoch > outcome.ages.inheritedEpoch {
+            let isAged = archive.segment(holding: object.baseOffset).map { $0.epoch < outcome.agedEpoch } ?? false
+            if object.endOffset <= logStart || isAged || partition.mutant == .replacedObjectsDeletedAtOnce {
+                released.append(object)
+            } else {
+                replaced.keep(object, until: now + partition.limits.archive.keepReplaced)
+            }
+        }
+        return (released + replaced.release(at: now, logStart: logStart)).filter { archive.segment(holding: $0.baseOffset)?.name != $0 }
     }
 
     private func judgeStrays(_ leadership: PartitionLeadership) {
@@ -94,6 +142,7 @@ final class ArchiveTidier {
     /// - Parameter isSettled: no upload or rewrite is running.
     func isDue(at now: Instant, isSettled: Bool) -> Bool {
         guard let leadership = partition.leadership, !isRunning, now >= backoff.pausedUntil else { return false }
+        guard !partition.usesManifest || manifest.written != nil else { return false }
         if !removable.isEmpty { return true }
         return leadership.mustTidyArchive && (!hasLeft || isSettled && manifest.isCurrent)
     }
@@ -114,7 +163,7 @@ final class ArchiveTidier {
         }
         let names = removable
         let fence = RemovalFence(
-            owned, ownerEpoch: partition.usesManifest ? manifest.written?.ownerEpoch ?? 0 : nil, mutant: partition.mutant)
+            owned, ownerEpoch: partition.usesManifest ? manifest.written?.scope.ownerEpoch ?? 0 : nil, mutant: partition.mutant)
         if !names.isEmpty {
             remove(names, from: store, fence, finish)
         } else if hasLeft {
@@ -128,7 +177,8 @@ final class ArchiveTidier {
         _ names: [String], from store: any ObjectStore, _ fence: RemovalFence, _ done: @escaping (ObjectStoreError?) -> Void
     ) {
         // A page may have been written again under the same name.
-        let wanted = names.filter { !(manifest.written?.files.contains($0) ?? false) && partition.mutant != .obsoleteObjectsOnlyListed }
+        let used = names.contains { $0.hasPrefix("manifest/") } ? manifest.written?.outcome.files ?? [] : []
+        let wanted = names.filter { !used.contains($0) && partition.mutant != .obsoleteObjectsOnlyListed }
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
             if let failure = fence.failure() { return Dictionary(wanted.map { ($0, failure) }) { first, _ in first } }
             return store.removeEach(wanted)
@@ -185,7 +235,7 @@ final class ArchiveTidier {
     private func removeEverything(
         from store: any ObjectStore, _ fence: RemovalFence, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void
     ) {
-        let (place, files) = (partition.settings.place, (manifest.written?.files ?? []).sorted())
+        let (place, files) = (partition.settings.place, (manifest.written?.outcome.files ?? []).sorted())
         partition.leadership?.hasLeftArchive = true
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
             do throws(ObjectStoreError) {

@@ -13,6 +13,8 @@ struct RestoreScan: Sendable {
         /// The partition ends at its first commit marker from this offset on; nil keeps everything.
         var recoveryEnd: Int64?
         var skipsGaps = false
+        /// The owner whose manifest is restored; nil for the latest.
+        var ownerEpoch: UInt32?
         /// Once the image lists this many aborted transactions, it drops those that lie within a single object.
         var abortedMax = Int.max
         /// Bytes of whole objects that are downloaded at a time.
@@ -40,7 +42,8 @@ struct RestoreScan: Sendable {
     /// Finds the partition's objects. Blocks.
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, ``StorageError``.
     init(_ place: ArchivePlace, _ rules: Rules, in store: any ObjectStore) throws {
-        var source = try ArchivedPartition(place, ownerEpoch: ArchiveOwner.read(in: store)?.epoch ?? 0, in: store, mutant: rules.mutant)
+        let ownerEpoch = min(try ArchiveOwner.read(in: store)?.epoch ?? 0, rules.ownerEpoch ?? .max)
+        var source = try ArchivedPartition(place, ownerEpoch: ownerEpoch, in: store, mutant: rules.mutant)
         if rules.skipsGaps {
             source.skip(Set(try place.findMissing(among: source.objects.map(\.name), in: store)))
         } else if let needed = rules.recoveryEnd, source.endOffset < needed {

@@ -33,7 +33,12 @@ package final class EmbeddedEngine: StorageEngine {
     }
 
     /// The partitions that use tiered storage, sorted by Raft group id.
-    package var archived: [Partition] { partitions.values.filter(\.hasArchive).sorted { $0.group < $1.group } }
+    package var archived: [Partition] { archivedPartitions { _ in true } }
+
+    /// Those of ``archived`` that meet a condition. It sorts only these.
+    package func archivedPartitions(where isWanted: (Partition) -> Bool) -> [Partition] {
+        partitions.values.filter { $0.hasArchive && isWanted($0) }.sorted { $0.group < $1.group }
+    }
 
     /// The partitions that are published to other systems, sorted by Raft group id.
     package var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }

@@ -40,6 +40,9 @@ final class PartitionLeadership {
         var done: (Result<Int64, StorageError>) -> Void
     }
 
+    /// Whether the leader has found that the store has what the partition has logged as archived.
+    enum ArchiveCheck { case pending, refilling, passed }
+
     let epoch: Int32
     /// When this node took over from another leader; nil if it is the partition's first leader.
     private let tookOver: Instant?
@@ -60,7 +63,11 @@ final class PartitionLeadership {
     var recoveryStableOffset: Int64 = 0
     /// Archived objects that a read has not found, until the next audit.
     var missedObjects: [ArchivedName] = []
-    /// What the last audit found to be missing from the archive.
+    /// Archived objects that are known not to exist.
+    var absentObjects: [ArchivedName] = []
+    /// When the last audit ended, or else when the auditor first saw this leadership; nil before that.
+    var lastAudit: (at: Instant, isComplete: Bool)?
+    /// What the partition's status says about ``absentObjects``.
     var missingObjects: String?
     var rolls = SharedRolls()
     var compaction = CompactionAgreement.Reports()
@@ -74,6 +81,9 @@ final class PartitionLeadership {
     var strayObjects: Set<ArchivedName> = []
     /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
     var archiveRemovals = 0
+    /// The offsets of the objects that have replaced others since the last write of the manifest began.
+    var rewrittenOffsets: [Range<Int64>] = []
+    var archiveCheck = ArchiveCheck.pending
     /// The topic has disabled tiered storage during this leadership.
     var hasLeftArchive = false
 

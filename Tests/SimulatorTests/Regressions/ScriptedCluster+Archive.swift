@@ -32,20 +32,25 @@ extension SimulatedBucket {
 }
 
 extension ScriptedCluster {
-    /// A cluster whose store does not fail, and whose every record becomes an object of its own within a second.
+    /// A cluster whose store does not fail, and whose every record becomes an object of its own within a second. It keeps no unused
+    /// objects.
+    /// - Parameter isOld: it stays at the feature level of Martlet 0.2.0 until ``upgrade()``.
     static func archiving(
-        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, adjust: (inout ArchiveLimits) -> Void = { _ in }
+        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, isOld: Bool = false, adjust: (inout ArchiveLimits) -> Void = { _ in }
     ) throws -> ScriptedCluster {
         var limits = ArchiveLimits()
         (limits.objectBytesMax, limits.manifestPageObjects, limits.secondSweepDelay) = (1, 2, .seconds(3))
+        (limits.keepInherited, limits.keepReplaced) = (.zero, .zero)
         adjust(&limits)
         let cluster = try ScriptedCluster(nodes: nodes, seed: seed, mutant: mutant) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
             (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (0, .seconds(1))
+            if isOld { (profile.traffic.carrying, profile.duration) = (.untilUpgrade, .seconds(100_000_000)) }
         }
         cluster.world.queue.isCalm = true
-        try cluster.run(until: "the nodes are ready at the newest feature level") {
-            cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true && cluster.metadata(on: $0)?.featureLevel == .archiveManifest }
+        let level = isOld ? FeatureLevel.archiveManifest.previous : .archiveManifest
+        try cluster.run(until: "the nodes are ready at their newest feature level") {
+            cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true && cluster.metadata(on: $0)?.featureLevel == level }
         }
         return cluster
     }
@@ -57,6 +62,56 @@ extension ScriptedCluster {
         try cluster.appendRecords(5)
         try cluster.awaitManifest(end: 5)
         return cluster
+    }
+
+    /// A second cluster on the same prefix, which has restored this one's topic.
+    func restored(
+        seed: UInt64 = 3, mutant: Mutant? = nil, takesOver: Bool = true, limits: (inout ArchiveLimits) -> Void = { _ in },
+        origin adjust: (inout ArchiveOrigin) -> Void = { _ in }
+    ) throws -> ScriptedCluster {
+        let new = try ScriptedCluster.archiving(seed: seed, mutant: mutant, adjust: limits)
+        new.store.share(bucket)
+        if takesOver { try bucket.handOver(to: "\(try #require(new.metadata(on: 1)).clusterID)") }
+        var origin = ArchiveOrigin(topicID: place.topicID, epoch: 1000)
+        adjust(&origin)
+        try new.createPartition(on: [1], configs: ["archive.origin": "\(origin)"])
+        return new
+    }
+
+    /// Restarts the only node.
+    func restart() throws {
+        kill(1)
+        start(1)
+        try run(until: "the node serves again") { leader(among: [1]) == 1 && node(1)?.isReady == true }
+    }
+
+    func upgrade() throws {
+        world.nodes[0].upgrade(to: FeatureLevel.known)
+        try restart()
+    }
+
+    func configure(_ name: String, _ value: String?) throws {
+        try commit(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: name, value: value)]))
+    }
+
+    func dropLocalCopies() throws {
+        try commit(.setTopicConfigs(topic: world.topics[0].id, [ConfigUpdate(name: "local.retention.bytes", value: "0")]))
+        try run(until: "the local copies are gone") { replica(on: 1)?.inspector.localStart == replica(on: 1)?.highWatermark }
+    }
+
+    /// Uploads each record as an object of its own, however large an object may be.
+    func archiveRecords(_ count: Int) throws {
+        for _ in 0..<count {
+            let end = try append(.record(), on: 1).get() + 1
+            replica(on: 1)?.archiver?.flush(through: end)
+            try run(until: "the record is archived") { replica(on: 1)?.archiver?.manifestEnd == end }
+        }
+    }
+
+    /// The objects that the manifest of an owner names, and that do not exist.
+    func absentObjects(ownerEpoch: UInt32) throws -> [String] {
+        let manifest = try #require(try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: bucket))
+        return manifest.segments.map { place.name(of: $0) }.filter { bucket.objects[$0] == nil }
     }
 
     var store: SimulatedStore { world.archive! }
@@ -81,12 +136,12 @@ extension ScriptedCluster {
     }
 
     /// Flushes node 1 until nothing is expected to succeed any more.
-    func flush() throws -> ArchiveFlushes.Progress {
+    func flush(id: Int64 = 1) throws -> ArchiveFlushes.Progress {
         let flushes = try #require(node(1)).gateway.archive.flushes
-        var progress = flushes.request(1)
+        var progress = flushes.request(id)
         for _ in 0..<100 where progress.waiting > 0 {
             try run(for: .milliseconds(100))
-            progress = flushes.request(1)
+            progress = flushes.request(id)
         }
         return progress
     }

@@ -7,7 +7,7 @@ package import NIOCore
 package struct ManifestFile: Equatable, Sendable {
     package enum Kind: UInt8, Sendable {
         case owner = 1
-        case cluster, partition, page
+        case cluster, partition, page, mark
         case recoveryPoint = 8
         case offsetFileIndex, handover, receipt
     }

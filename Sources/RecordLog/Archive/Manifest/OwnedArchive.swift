@@ -7,6 +7,14 @@ import Synchronization
 /// A write relies on a recent check of the owner. That is enough, because a former owner's objects and manifest files have other names
 /// than its successor's. Deleting needs more: update the manifest, then call ``confirmNow()``, and only then delete.
 package final class OwnedArchive: ObjectStore {
+    /// One owner epoch of one archive. What a node knows of the manifest is valid only within it.
+    package struct Scope: Hashable, Sendable {
+        package var archiveID: String
+        package var ownerEpoch: UInt32
+
+        package init(archiveID: String, ownerEpoch: UInt32) { (self.archiveID, self.ownerEpoch) = (archiveID, ownerEpoch) }
+    }
+
     package enum Standing: Equatable, Sendable {
         /// The store has not been asked, or the cluster has not yet recorded which archive it uses.
         case unknown
@@ -15,6 +23,9 @@ package final class OwnedArchive: ObjectStore {
         case foreign(ArchiveOwner)
         /// The node's prefix does not hold the archive that its cluster uses.
         case misplaced
+        /// The owner has this cluster's id, but the archive has changes that this node does not know. Until the metadata has recorded
+        /// that, the node may merely lag behind its controller.
+        case outdated(Scope, reason: String, isRecorded: Bool)
 
         /// Why the node writes nothing; nil if it may write.
         package var refusal: String? {
@@ -24,24 +35,62 @@ package final class OwnedArchive: ObjectStore {
             case .foreign(let owner):
                 "the archive belongs to cluster \(owner.clusterID) (owner epoch \(owner.epoch)), so this cluster writes and deletes nothing there"
             case .misplaced: "this node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there"
+            case .outdated(_, let reason, _): "the archive is ahead of this cluster, which writes and deletes nothing there: \(reason)"
+            }
+        }
+
+        /// Whether the store is known not to follow this cluster, so that the cluster cannot rely on its objects.
+        package var isBarred: Bool {
+            switch self {
+            case .unknown, .owned: false
+            case .foreign, .misplaced, .outdated: true
             }
         }
     }
 
-    private struct State {
-        var clusterID = ""
+    /// What the metadata says about the archive.
+    package struct Expectation: Equatable, Sendable {
+        package var clusterID = ""
         /// Empty until the cluster has recorded it.
-        var archiveID = ""
+        package var archiveID = ""
+        package var mark: ArchiveMark?
+        /// If not, the cluster cannot own an archive, and writes unless the archive is known to be another's.
+        package var usesManifest = false
+
+        package init() {}
+
+        /// Whether an answer that the store gave under this expectation may predate a claim or an owner epoch that `newer` has recorded.
+        fileprivate func outdates(checkOf owner: ArchiveOwner?, whenReplacedBy newer: Expectation) -> Bool {
+            if clusterID != newer.clusterID || archiveID != newer.archiveID { return true }
+            return mark?.scope != newer.mark?.scope && newer.mark?.ownerEpoch ?? 0 > owner?.epoch ?? 0
+        }
+    }
+
+    private struct State {
+        var expected = Expectation()
         var owner: ArchiveOwner?
+        /// nil unless the owner has this cluster's id.
+        var storedMark: ArchiveMark?
         /// When the request for `owner` began.
         var checkedAt: Instant?
+        /// What a partition's leader on this node has found.
+        var conflict: (scope: Scope, reason: String)?
+        var ignoresMark = false
 
         var standing: Standing {
-            guard checkedAt != nil, !clusterID.isEmpty else { return .unknown }
-            if !archiveID.isEmpty, owner?.archiveID != archiveID { return .misplaced }
+            guard checkedAt != nil, !expected.clusterID.isEmpty else { return .unknown }
+            if !expected.archiveID.isEmpty, owner?.archiveID != expected.archiveID { return .misplaced }
             guard let owner else { return .unknown }
-            if owner.clusterID != clusterID { return .foreign(owner) }
-            return archiveID.isEmpty ? .unknown : .owned(epoch: owner.epoch)
+            if owner.clusterID != expected.clusterID { return .foreign(owner) }
+            let scope = Scope(archiveID: owner.archiveID, ownerEpoch: owner.epoch)
+            if let mark = expected.mark, mark.scope == scope, let reason = mark.conflict {
+                return .outdated(scope, reason: reason, isRecorded: true)
+            }
+            if let conflict, conflict.scope == scope { return .outdated(scope, reason: conflict.reason, isRecorded: false) }
+            if let storedMark, expected.mark?.knows(storedMark) != true, !ignoresMark {
+                return .outdated(scope, reason: "a cluster with the same id has written to it since", isRecorded: false)
+            }
+            return expected.archiveID.isEmpty ? .unknown : .owned(epoch: owner.epoch)
         }
     }
 
@@ -54,29 +103,56 @@ package final class OwnedArchive: ObjectStore {
 
     package init(_ base: any ObjectStore, clock: any Environment.Clock, checkAgeMax: Duration, mutant: Mutant? = nil) {
         (self.base, self.clock, self.checkAgeMax, self.mutant) = (base, clock, checkAgeMax, mutant)
+        state.withLock { $0.ignoresMark = mutant == .archiveMarkIgnored }
     }
 
     /// The result of the latest check. It makes no request.
     package var standing: Standing { state.withLock { $0.standing } }
 
-    /// Tells which cluster the node belongs to, and which archive that cluster uses.
-    package func expect(clusterID: String, archiveID: String) {
-        state.withLock { state in
-            if state.clusterID != clusterID || state.archiveID != archiveID { state = State(clusterID: clusterID, archiveID: archiveID) }
+    /// nil unless the latest check has found that the cluster owns the archive. It makes no request.
+    package var scope: Scope? {
+        let (standing, id) = state.withLock { ($0.standing, $0.expected.archiveID) }
+        switch standing {
+        case .owned(let epoch): return Scope(archiveID: id, ownerEpoch: epoch)
+        case .foreign(let owner) where mutant == .formerOwnerKeepsWriting: return Scope(archiveID: id, ownerEpoch: max(1, owner.epoch - 1))
+        case .unknown, .foreign, .misplaced, .outdated: return nil
         }
     }
 
-    /// Reads the owner from the store. Blocks.
+    package var expected: Expectation { state.withLock { $0.expected } }
+
+    /// The mark that the store had at the latest check.
+    package var storedMark: ArchiveMark? { state.withLock { $0.storedMark } }
+
+    package func expect(_ expected: Expectation) {
+        state.withLock { state in
+            if state.expected.outdates(checkOf: state.owner, whenReplacedBy: expected) {
+                (state.owner, state.storedMark, state.checkedAt) = (nil, nil, nil)
+            }
+            state.expected = expected
+        }
+    }
+
+    /// Stops all writes and deletions for the rest of an owner epoch, because the store has a change that the cluster does not know.
+    package func noteConflict(_ reason: String, in scope: Scope) {
+        state.withLock { if $0.conflict?.scope != scope { $0.conflict = (scope, reason) } }
+    }
+
+    /// Reads the owner and its mark from the store. Blocks.
     @discardableResult
     package func check() throws(ObjectStoreError) -> Standing {
-        let (began, expected) = (clock.now, state.withLock { $0.archiveID })
-        let owner: ArchiveOwner?
-        do { owner = try ArchiveOwner.read(in: base) } catch { throw error as? ObjectStoreError ?? .refused("\(error)") }
+        let (began, asked) = (clock.now, expected)
+        var (owner, mark) = (ArchiveOwner?.none, ArchiveMark?.none)
+        do {
+            owner = try ArchiveOwner.read(in: base)
+            if let owner, owner.clusterID == asked.clusterID { mark = try ArchiveMark.read(of: owner, in: base) }
+        } catch {
+            throw error as? ObjectStoreError ?? .refused("\(error)")
+        }
         return state.withLock { state in
-            // The answer may predate the claim that the cluster has recorded since.
-            guard state.archiveID == expected else { return .unknown }
+            guard !asked.outdates(checkOf: owner, whenReplacedBy: state.expected) else { return .unknown }
             var checked = state
-            (checked.owner, checked.checkedAt) = (owner, began)
+            (checked.owner, checked.storedMark, checked.checkedAt) = (owner, mark, began)
             if began >= state.checkedAt ?? .origin { state = checked }
             return checked.standing
         }
@@ -90,9 +166,28 @@ package final class OwnedArchive: ObjectStore {
     /// As ``confirmNow()``, but a recent confirmation suffices.
     @discardableResult
     package func confirm() throws(ObjectStoreError) -> UInt32 {
-        let (standing, checkedAt) = state.withLock { ($0.standing, $0.checkedAt) }
-        if case .owned(let epoch) = standing, let checkedAt, clock.now - checkedAt < checkAgeMax { return epoch }
+        if case .owned(let epoch)? = recentStanding { return epoch }
         return try confirmNow()
+    }
+
+    /// The check before a deletion in a cluster whose feature level has no owners. A restore may have given its archive one. Blocks.
+    package func confirmNoOtherOwner() throws(ObjectStoreError) {
+        let standing = try check()
+        guard standing.isBarred || expected.clusterID.isEmpty, mutant != .formerOwnerKeepsWriting else { return }
+        throw .notOwner(standing.refusal ?? "")
+    }
+
+    private var recentStanding: Standing? {
+        let (standing, checkedAt) = state.withLock { ($0.standing, $0.checkedAt) }
+        return checkedAt.flatMap { clock.now - $0 < checkAgeMax ? standing : nil }
+    }
+
+    private func permitChange() throws(ObjectStoreError) {
+        if expected.usesManifest {
+            try confirm()
+        } else if recentStanding?.isBarred ?? true {
+            try confirmNoOtherOwner()
+        }
     }
 
     private func epoch(of standing: Standing) throws(ObjectStoreError) -> UInt32 {
@@ -101,20 +196,43 @@ package final class OwnedArchive: ObjectStore {
         throw .notOwner(standing.refusal ?? "")
     }
 
+    // MARK: - The mark
+
+    /// Writes a mark that the metadata has committed. Blocks.
+    package func publish(_ mark: ArchiveMark) throws(ObjectStoreError) {
+        guard try confirmNow() == mark.ownerEpoch, expected.mark == mark else { return }
+        try mark.write(for: expected.clusterID, to: base)
+        state.withLock { if $0.owner?.epoch == mark.ownerEpoch, $0.owner?.archiveID == mark.archiveID { $0.storedMark = mark } }
+    }
+
+    /// Begins the owner epoch of a committed mark, if the one before it belongs to this cluster or to a copy of it. Blocks.
+    /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
+    package func takeOver(with mark: ArchiveMark) throws {
+        let clusterID = expected.clusterID
+        if let owner = try ArchiveOwner.read(in: base), owner.clusterID == clusterID, owner.archiveID == mark.archiveID,
+            owner.epoch + 1 == mark.ownerEpoch
+        {
+            // The mark comes first. Without it, the other copies would take the new epoch for theirs.
+            try mark.write(for: clusterID, to: base)
+            try ArchiveOwner.beginEpoch(after: owner, for: clusterID, newArchiveID: owner.archiveID, at: clock.wallTime, in: base)
+        }
+        try check()
+    }
+
     // MARK: - ObjectStore
 
     package func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try confirm()
+        try permitChange()
         try base.create(name, content)
     }
 
     package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try confirm()
+        try permitChange()
         try base.replace(name, content)
     }
 
     package func remove(_ name: String) throws(ObjectStoreError) {
-        try confirm()
+        try permitChange()
         try base.remove(name)
     }
 

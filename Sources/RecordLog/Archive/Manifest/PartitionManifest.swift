@@ -22,6 +22,9 @@ package struct PartitionManifest: Hashable, Sendable {
     /// The offset after the last archived record. Without objects, the offset at which the partition continues.
     package var endOffset: Int64 { segments.last?.endOffset ?? startOffset }
 
+    /// No leader that wrote the manifest, or one of its objects, had a higher epoch.
+    package var highestEpoch: Int32 { segments.reduce(leaderEpoch) { max($0, $1.epoch) } }
+
     /// The common prefix of a topic's manifest files. It lacks the topic's name, because some stores treat some names specially.
     package static func prefix(ofTopicID id: String) -> String { "manifest/topics/\(id)/" }
 
@@ -72,17 +75,20 @@ package struct PartitionManifest: Hashable, Sendable {
 
 /// The part of a ``PartitionManifest`` that is overwritten.
 ///
-///     start offset 8 | time 8 | page count 4, each: first offset 8, objects 4, leader epoch 4, CRC-32C of its body 4 | objects
+///     start offset 8 | time 8 | ages 24 | page count 4, each: first offset 8, objects 4, leader epoch 4, CRC-32C of its body 4 | objects
 struct ManifestHead: Equatable {
     var startOffset: Int64
     var writtenAt: WallTime
+    var ages: ObjectAges
     var pages: [ManifestPage] = []
     /// The objects after the last page.
     var tail: [ArchivedSegment] = []
 
     var encoded: ByteBuffer {
         var body = ByteBuffer()
-        body.writeMultipleIntegers(startOffset, writtenAt.milliseconds, UInt32(pages.count))
+        body.writeMultipleIntegers(startOffset, writtenAt.milliseconds)
+        ages.encode(into: &body)
+        body.writeInteger(UInt32(pages.count))
         for page in pages { body.writeMultipleIntegers(page.baseOffset, UInt32(page.count), page.leaderEpoch, page.checksum) }
         body.writeImmutableBuffer(ManifestPage.encode(tail[...]))
         return body
@@ -92,7 +98,9 @@ struct ManifestHead: Equatable {
 extension ManifestHead {
     init?(decoding body: ByteBuffer) {
         var body = body
-        guard let (start, time, count) = body.readMultipleIntegers(as: (Int64, Int64, UInt32).self), start >= 0 else { return nil }
+        guard let (start, time) = body.readMultipleIntegers(as: (Int64, Int64).self), start >= 0, let ages = ObjectAges(reading: &body),
+            let count = body.readInteger(as: UInt32.self)
+        else { return nil }
         var pages: [ManifestPage] = []
         for _ in 0..<count {
             guard let (base, objects, epoch, checksum) = body.readMultipleIntegers(as: (Int64, UInt32, Int32, UInt32).self), base >= 0,
@@ -101,7 +109,7 @@ extension ManifestHead {
             pages.append(ManifestPage(baseOffset: base, count: Int(objects), leaderEpoch: epoch, checksum: checksum))
         }
         guard let tail = ManifestPage.decode(body) else { return nil }
-        self.init(startOffset: start, writtenAt: WallTime(milliseconds: time), pages: pages, tail: tail)
+        self.init(startOffset: start, writtenAt: WallTime(milliseconds: time), ages: ages, pages: pages, tail: tail)
     }
 }
 

@@ -78,7 +78,10 @@ package struct PartitionRetention {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {
-            if trustsArchive { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
+            // A full disk does not wait for a store that is down.
+            let isChecked =
+                !partition.usesManifest || leadership.archiveCheck == .passed || isPressed && leadership.archiveCheck == .pending
+            if trustsArchive, isChecked { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
         } else if !partition.image.archive.segments.isEmpty {
             leaveArchive()
         }

@@ -129,8 +129,8 @@ struct ArchiveProblem: Error, CustomStringConvertible {
 
 extension ArchiveInventory {
     /// Reads an archive that must not be empty.
-    static func existing(in store: S3Store) throws -> ArchiveInventory {
-        let inventory = try ArchiveInventory(reading: store)
+    static func existing(in store: S3Store, ownerEpoch: UInt32? = nil) throws -> ArchiveInventory {
+        let inventory = try ArchiveInventory(reading: store, ownerEpoch: ownerEpoch)
         guard !inventory.isEmpty else { throw ArchiveProblem("there is no archive at \(store.address): check the bucket and the prefix") }
         return inventory
     }

@@ -27,7 +27,8 @@ struct ArchivedOffsets {
     /// - Parameter readsFiles: false if only ``Handover/TopicOffsets/atPoint`` is needed.
     init(_ inventory: ArchiveInventory, readsFiles: Bool, in store: any ObjectStore) throws {
         self.inventory = inventory
-        guard readsFiles else { return }
+        // A later owner has replaced the files. Only an archive of Martlet 0.2.0 has no recovery point to use instead.
+        guard readsFiles, inventory.source == inventory.owner || inventory.source == nil else { return }
         let (indexed, lostIndexes) = try Self.readIndexes(of: inventory, in: store)
         let names = indexed.union(try store.names(OffsetFile.prefix).filter(OffsetFile.isName)).sorted()
         var missing: Set<String> = []
@@ -46,7 +47,7 @@ struct ArchivedOffsets {
     private static func readIndexes(of inventory: ArchiveInventory, in store: any ObjectStore) throws -> (
         names: Set<String>, losses: [String]
     ) {
-        guard let owner = inventory.owner else { return ([], []) }
+        guard let owner = inventory.source else { return ([], []) }
         // Some stores leave objects out of their listing.
         let known = inventory.points.first { $0.clusterID == owner.clusterID }?.groupShards ?? []
         let shards = Set(try OffsetFileIndex.listedShards(ownerEpoch: owner.epoch, in: store)).union(known)
@@ -72,12 +73,12 @@ struct ArchivedOffsets {
     /// - Parameter excluded: a cluster whose recovery points do not count.
     func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
         let (topic, handover) = (entry.topic, inventory.handover)
-        let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.owner?.clusterID)
+        let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.source?.clusterID)
         var found = saved ?? Handover.TopicOffsets()
         if case .found(let point, _, let offsets) = inventory.point(for: topic, excluding: excluded) {
             found.atPoint += offsets
             // A new group may be in the point before it has a file.
-            if saved == nil || point.clusterID == inventory.owner?.clusterID { found.newest += offsets }
+            if saved == nil || point.clusterID == inventory.source?.clusterID { found.newest += offsets }
         }
         if let loss = handover?.loss, !isOwners || topic.isRestored { found.losses.append(loss) }
         // The files have a topic's name, which a later topic may have taken if this one was deleted.

@@ -37,12 +37,17 @@ struct RestoreArchive: AsyncParsableCommand {
     var readOnly = false
     @Flag(help: "Keep every archived record and use the newest offsets. Transactions may be incomplete, and groups may skip records.")
     var latest = false
-    @Flag(help: "If objects are missing, discard a partition's records before the last gap. The nodes then delete them.")
+    @Flag(help: "If objects are missing, discard a partition's records before the last gap. The nodes delete them after 7 days.")
     var skipGaps = false
     @Flag(help: "Go back to the recovery point even if that drops more than a day of a partition's archived records.")
     var allowOldPoint = false
     @Flag(help: "Go on although a recovery point, offsets or a manifest are missing. Topics without a point keep every record.")
     var allowIncomplete = false
+    @Option(
+        help: ArgumentHelp(
+            "Repeat a mistaken restore: use the archive as this earlier owner left it. `martlet archive list` shows the current epoch.",
+            valueName: "epoch"))
+    var ownerEpoch: UInt32?
 
     private static let droppedMillisecondsMax: Int64 = 86_400_000
 
@@ -66,7 +71,10 @@ struct RestoreArchive: AsyncParsableCommand {
 
     /// - Returns: what could not be restored, and why.
     private func restore(from store: S3Store, to target: RestoreTarget) async throws -> [String] {
-        var inventory = try ArchiveInventory.existing(in: store)
+        var inventory = try ArchiveInventory.existing(in: store, ownerEpoch: ownerEpoch)
+        if ownerEpoch != nil, inventory.source == inventory.owner {
+            throw ArchiveProblem("--owner-epoch must be below the archive's current owner epoch, which is \(inventory.owner?.epoch ?? 0)")
+        }
         try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: readOnly)
         var plan = try await plan(inventory, store, target)
         let takesOver =
@@ -92,7 +100,7 @@ struct RestoreArchive: AsyncParsableCommand {
                 var random = SystemRandomNumberGenerator()
                 try inventory.transferOwnership(
                     to: target.clusterID, newArchiveID: "\(KafkaUUID.random(using: &random))", at: MachineClock().wallTime, in: store)
-                inventory = try ArchiveInventory(reading: store)
+                inventory = try ArchiveInventory(reading: store, ownerEpoch: ownerEpoch)
                 plan = try await self.plan(inventory, store, target)
                 content = try self.content(of: plan, inventory, store, target, takesOver: false)
             }
@@ -136,6 +144,7 @@ struct RestoreArchive: AsyncParsableCommand {
         } catch {
             return ["the topics can be used, but the cluster cannot write to the archive yet: \(error)"]
         }
+        if ownerEpoch != nil { inventory = try ArchiveInventory(reading: store) }
         // A lost handover stays lost for the topics that this run has left out.
         guard var handover = inventory.handover, handover.loss == nil || topics.isEmpty else { return [] }
         for topic in wanted { handover.topics[topic.restore.entry.topic.id] = nil }
@@ -178,6 +187,13 @@ struct RestoreArchive: AsyncParsableCommand {
                 PlannedTopic(
                     restore: restore, name: name, state: try await target.state(of: name, for: restore),
                     isCopy: source.clusterID == target.clusterID && (readOnly || !source.isRestored)))
+        }
+        // The listing, which stands in for a lost manifest, would have the later owners' objects too.
+        for topic in plan where ownerEpoch != nil && topic.state == .new && !topic.restore.entry.isUndescribed {
+            guard let part = topic.restore.parts.first(where: { !$0.history.hasManifest && !$0.history.objects.isEmpty }) else { continue }
+            throw ArchiveProblem(
+                "no topic was restored: that owner's manifest of \(topic.restore.entry.topic.name.plain())-\(part.history.place.partition) "
+                    + "is gone. Its successor keeps it only for limits.archive.keep-inherited-ms")
         }
         let gaps = plan.filter { $0.state == .new }.flatMap(\.gaps)
         if !skipGaps, !gaps.isEmpty {

@@ -1,0 +1,44 @@
+import Environment
+
+/// The pause before the next attempt, which doubles with each failure in a row.
+package struct RetryPause: Sendable {
+    private let range: ClosedRange<Duration>
+    private var next: Duration
+    /// Since the last ``reset()``.
+    package private(set) var failures = 0
+
+    package init(_ range: ClosedRange<Duration>) { (self.range, next) = (range, range.lowerBound) }
+
+    var isAtLongest: Bool { next == range.upperBound }
+
+    /// - Returns: how long to wait now.
+    package mutating func failed() -> Duration {
+        defer { (next, failures) = (min(next * 2, range.upperBound), failures + 1) }
+        return next
+    }
+
+    package mutating func reset() { self = RetryPause(range) }
+}
+
+/// Pauses one of a partition's jobs after the object store has failed, and remembers why.
+struct StoreBackoff {
+    var pausedUntil = Instant.origin
+    private var pause = RetryPause(.seconds(1) ... .seconds(60))
+    /// Why the last attempt failed; nil if it succeeded.
+    private(set) var trouble: String?
+
+    var isAtLongest: Bool { pause.isAtLongest }
+
+    mutating func failed(_ why: String, at now: Instant) { (trouble, pausedUntil) = (why, now + pause.failed()) }
+
+    /// As ``failed(_:at:)``, and logs the cause unless it is the same as last time.
+    mutating func failed(_ why: String, in partition: PartitionState) {
+        if trouble != why { partition.environment.log(.warning, "\(partition.name) cannot be archived: \(why)") }
+        failed(why, at: partition.environment.clock.now)
+    }
+
+    mutating func succeeded() {
+        trouble = nil
+        pause.reset()
+    }
+}
