@@ -131,6 +131,15 @@ struct HealthVerdictTests {
         #expect(found.problems.map(\.remedy) == kinds.map { "remedy of \($0)" })
     }
 
+    @Test(arguments: ["archive_not_owned", "archive_misplaced", "archive_ahead"])
+    func aNodeThatLeavesTheArchiveAloneDoesNotAlsoBlameTheObjectStore(kind: String) {
+        let found = verdict {
+            $0.nodes[0].report?.problems = [kind, "not_archived"].map { .init(.init($0), "text", remedy: "remedy") }
+            $0.nodes[0].report?.archive = .init(waitingBytes: 1, diskRoomBytes: 100, failure: "text")
+        }
+        #expect(summary(found) == ["\(kind) degraded 1"])
+    }
+
     @Test func failingBackgroundWorkAndCertificatesAreWarningsUntilOneHasExpired() {
         func archive(waiting: Int64, failure: String? = nil) -> [String] {
             summary(verdict { $0.nodes[0].report?.archive = .init(waitingBytes: waiting, diskRoomBytes: 100, failure: failure) })

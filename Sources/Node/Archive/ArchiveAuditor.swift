@@ -6,13 +6,9 @@ import Storage
 /// Checks that the objects of the partitions that this core leads are still in the store, and reports those that are not.
 ///
 /// It checks one partition at a time: soon after it has become its leader, then at the audit interval, and at once when a read has missed
-/// an object. It lists the partition's objects, and requests by name only those that the listing lacks.
+/// an object. It lists the partition's objects, and requests by name only those that the listing lacks. Each partition keeps its own
+/// results for as long as it is led here.
 final class ArchiveAuditor: CoreService {
-    private struct Audit {
-        var due: Instant
-        var missing: [ArchivedName] = []
-    }
-
     private static let interval: Duration = .seconds(1)
     /// The wait before a leader's first audit, and after one that could not reach the store.
     private static let firstPause: Duration = .seconds(60)
@@ -23,7 +19,6 @@ final class ArchiveAuditor: CoreService {
 
     private let context: CoreContext
     private let features: PartitionFeatures
-    private var audits: [RaftGroupID: Audit] = [:]
     private var next = Instant.origin
     private var isRunning = false
     private var reported: String?
@@ -33,24 +28,32 @@ final class ArchiveAuditor: CoreService {
     private var auditInterval: Duration { context.node.configuration.limits.archive.auditInterval }
 
     func turn(at now: Instant) -> Instant? {
-        guard features.usesArchive || !audits.isEmpty, let store = context.environment.archive else { return nil }
+        guard features.usesArchive || reported != nil, let store = context.node.gateway.archive.store else { return nil }
         guard now >= next else { return next }
         next = now + Self.interval
-        let led = context.engine.archived.filter(\.isLeading)
-        let first = Audit(due: now + min(Self.firstPause, auditInterval))
-        audits = Dictionary(uniqueKeysWithValues: led.map { ($0.group, audits[$0.group] ?? first) })
-        report(led)
-        startNext(of: led[...], in: store)
+        // In an archive that the cluster does not own, objects are expected to go, and ``ArchiveOwnerWatch`` has the remedy.
+        let isBarred = store.standing.isBarred
+        let wanted = context.engine.archivedPartitions { !isBarred && (isDue($0, at: now) || $0.recovery.hasAbsentObjects) }
+        report(wanted)
+        startNext(of: wanted[...], in: store.base)
         return next
+    }
+
+    private func isDue(_ partition: Partition, at now: Instant) -> Bool {
+        let recovery = partition.recovery
+        guard partition.isLeading, !recovery.isRefilling else { return false }
+        let last = recovery.lastAudit(at: now)
+        let pause = recovery.hasAbsentObjects && last.isComplete ? Self.missingPause : last.isComplete ? auditInterval : Self.firstPause
+        return recovery.hasMissedReads || now - last.at >= min(pause, auditInterval)
     }
 
     /// Audits the partitions that are due, one after another.
     private func startNext(of partitions: ArraySlice<Partition>, in store: any ObjectStore) {
         let now = context.environment.clock.now
-        let rest = partitions.drop { now < audits[$0.group]?.due ?? .distantFuture && $0.recovery.missedByReads.isEmpty }
+        let rest = partitions.drop { !isDue($0, at: now) }
         guard !isRunning, let partition = rest.first else { return }
         let (group, place, objects) = (partition.group, partition.settings.place, partition.recovery.objects)
-        let suspects = Set(partition.recovery.takeMissedByReads() + (audits[group]?.missing ?? []))
+        let suspects = partition.recovery.takeSuspects()
         let later = rest.dropFirst().prefix(Self.lookAhead).map(\.group)
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Result<[ArchivedName], any Error> in
@@ -68,28 +71,17 @@ final class ArchiveAuditor: CoreService {
     }
 
     private func note(_ result: Result<[ArchivedName], any Error>, of group: RaftGroupID, _ place: ArchivePlace) {
-        let now = context.environment.clock.now
+        let (now, recovery) = (context.environment.clock.now, context.engine.partition(group)?.recovery)
         switch result {
-        case .success(let missing):
-            audits[group]?.missing = missing
-            audits[group]?.due = now + (missing.isEmpty ? auditInterval : min(Self.missingPause, auditInterval))
+        case .success(let missing): recovery?.noteAudit(absent: missing, at: now)
         case .failure(let error):
             context.environment.log(.warning, "cannot check that the objects under \(place.prefix) exist: \(error)")
-            audits[group]?.due = now + min(Self.firstPause, auditInterval)
+            recovery?.noteAudit(absent: nil, at: now)
         }
     }
 
-    private func report(_ led: [Partition]) {
-        var texts: [String] = []
-        for partition in led {
-            // Retention or compaction may have removed an object during its audit.
-            let missing = (audits[partition.group]?.missing ?? []).filter(partition.recovery.has)
-            let text = missing.first.map { first in
-                "\(partition.name) lacks \(missing.count) of its archived objects, beginning with \(partition.settings.place.name(of: first))"
-            }
-            partition.recovery.noteMissingObjects(text)
-            if let text { texts.append(text) }
-        }
+    private func report(_ partitions: [Partition]) {
+        let texts = partitions.compactMap { $0.recovery.reportAbsentObjects() }
         let text = texts.first.map { $0 + (texts.count > 1 ? ", and \(texts.count - 1) more partitions lack objects" : "") }
         guard text != reported else { return }
         reported = text

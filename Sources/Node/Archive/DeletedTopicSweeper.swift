@@ -2,16 +2,24 @@ import ClusterMetadata
 import Environment
 import Gateway
 import RecordLog
+import Storage
 
 /// Deletes the objects of the topics that the manifest lists as deleted, one topic at a time. Lasts for one term of the controller.
 ///
-/// It sweeps each topic twice, because an upload that was running during the deletion may end after the first sweep.
+/// It sweeps each topic twice, because an upload that was running during the deletion may end after the first sweep. A topic that was
+/// restored a short time ago waits, because deleting it is how an operator begins to repeat a mistaken restore.
 final class DeletedTopicSweeper {
     private struct Pending {
         var topic: ClusterManifest.Topic
         var due = Instant.origin
         var isSweptOnce = false
-        var failures = 0
+        var pause = RetryPause(.seconds(1) ... .seconds(64))
+    }
+
+    private enum Sweep: Sendable {
+        case done
+        case kept(for: Duration)
+        case failed(String)
     }
 
     private static let troubleKey = "deleted topics"
@@ -48,38 +56,50 @@ final class DeletedTopicSweeper {
         }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
         let (store, epoch, topic, partitions) = (store, ownerEpoch, next.topic, next.isSweptOnce ? 0 : next.topic.partitions)
+        let configuration = context.node.configuration
+        let keep = configuration.mutant == .inheritedObjectsDeletedAtOnce ? .zero : configuration.limits.archive.keepInherited
         isRunning = true
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Sweep in
             do {
-                guard try store.confirmNow() == epoch else { return "the archive has changed its owner" }
+                if let left = try store.inheritanceLeft(
+                    ofTopicID: topic.id, partitions: partitions, keep: keep, at: environment.clock.wallTime)
+                {
+                    return .kept(for: left)
+                }
+                guard try store.confirmNow() == epoch else { return .failed("the archive has changed its owner") }
                 try store.removeTopic(named: topic.folder, id: topic.id, partitions: partitions, ownerEpoch: epoch)
-                return nil
+                return .done
             } catch {
-                return "\(error)"
+                return .failed("\(error)")
             }
-        } done: { [weak self] (failure: String?) in
-            self?.finish(topic, failure: failure)
+        } done: { [weak self] (sweep: Sweep) in
+            self?.finish(topic, sweep)
         }
     }
 
-    private func finish(_ topic: ClusterManifest.Topic, failure: String?) {
+    private func finish(_ topic: ClusterManifest.Topic, _ sweep: Sweep) {
         isRunning = false
         guard !isStopped, let index = pending.firstIndex(where: { $0.topic.id == topic.id }) else { return }
         let now = context.environment.clock.now
-        if let failure {
+        switch sweep {
+        case .failed(let failure):
             let text = "cannot remove the objects of the deleted topic \(topic.name) from the archive, will retry: \(failure)"
-            if pending[index].failures == 0 { context.environment.log(.warning, text) }
+            if pending[index].pause.failures == 0 { context.environment.log(.warning, text) }
             context.node.gateway.archive.note(trouble: text, of: Self.troubleKey)
-            pending[index].due = now + .seconds(1 << min(pending[index].failures, 6))
-            pending[index].failures += 1
+            let pause = pending[index].pause.failed()
+            pending[index].due = now + pause
             return
-        }
-        if pending[index].isSweptOnce {
-            swept.insert(pending.remove(at: index).topic.id)
-        } else {
+        case .kept(let left):
+            context.environment.log(
+                .info,
+                "the deleted topic \(topic.name) was restored or taken over recently: its objects stay for \(left.components.seconds) s more"
+            )
+            pending[index] = Pending(topic: topic, due: now + left)
+        case .done where pending[index].isSweptOnce: swept.insert(pending.remove(at: index).topic.id)
+        case .done:
             pending[index] = Pending(topic: topic, due: now + context.node.configuration.limits.archive.secondSweepDelay, isSweptOnce: true)
         }
-        if pending.allSatisfy({ $0.failures == 0 }) { context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey) }
+        if pending.allSatisfy({ $0.pause.failures == 0 }) { context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey) }
         turn(at: now)
     }
 }

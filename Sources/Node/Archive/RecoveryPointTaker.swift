@@ -4,6 +4,7 @@ import Gateway
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// Decides when the controller takes a recovery point: when it has become the controller, once per `delay-max`, and for each flush. Runs on
 /// the home core.
@@ -19,7 +20,7 @@ final class RecoveryPointTaker: CoreService {
         var published: RecoveryPoint?
         /// Why the last attempt failed; nil if it succeeded.
         var failure: String?
-        var failures = 0
+        var pause = RetryPause(RecoveryPointTaker.retryPause...RecoveryPointTaker.retryPauseMax)
         /// The newest flush for which an attempt has begun, and the newest for which one has succeeded.
         var flushes = (begun: 0, served: 0)
         /// When the published point is looked for in the store; nil while that is under way.
@@ -102,23 +103,28 @@ final class RecoveryPointTaker: CoreService {
         let next = isIdle ? Instant.earliest(duty.due, duty.published == nil ? nil : duty.auditDue) : nil
         let deadline = Instant.earliest(next, now < overdue ? overdue : nil)
         guard flush ?? 0 > duty.flushes.served else { return (ArchiveFlushes.Progress(), deadline) }
-        let isFailing = duty.attempt?.isBlocked ?? false || duty.failures > 2
+        let isFailing = duty.attempt?.isBlocked ?? false || duty.pause.failures > 2
         return (isFailing ? ArchiveFlushes.Progress(failing: 1) : ArchiveFlushes.Progress(waiting: 1), deadline)
     }
 
     private func begin(_ duty: Duty, _ store: OwnedArchive, flush: Int, at began: Instant) {
         // A flush writes the point even if nothing has changed, because the object may have been lost.
-        if flush > duty.flushes.begun { (duty.flushes.begun, duty.failures, duty.published) = (flush, 0, nil) }
+        if flush > duty.flushes.begun {
+            (duty.flushes.begun, duty.published) = (flush, nil)
+            duty.pause.reset()
+        }
         duty.attempt = RecoveryAttempt(random.next(), after: duty.published, context, store: store) { [weak self, weak duty] point in
             guard let self, let duty, let attempt = duty.attempt.take() else { return }
             if let point {
+                if point != duty.published { context.node.gateway.archive.noteClusterWrite() }
                 (duty.published, duty.currentAt, duty.due) = (point, began, began + interval)
-                (duty.failure, duty.failures, duty.flushes.served) = (nil, 0, duty.flushes.begun)
+                (duty.failure, duty.flushes.served) = (nil, duty.flushes.begun)
+                duty.pause.reset()
                 report(loss: nil)
             } else {
                 context.environment.log(.debug, "no recovery point was taken: \(attempt.status)")
-                let pause = min(Self.retryPause * (1 << min(duty.failures, 8)), Self.retryPauseMax, interval)
-                (duty.failure, duty.failures, duty.due) = (attempt.status, duty.failures + 1, context.environment.clock.now + pause)
+                let pause = min(duty.pause.failed(), interval)
+                (duty.failure, duty.due) = (attempt.status, context.environment.clock.now + pause)
             }
             context.wake()
         }

@@ -40,7 +40,7 @@ package struct ArchivedPartition: Sendable {
             (startOffset, hasManifest) = (manifest.startOffset, true)
             objects = manifest.segments.map { Object(name: $0.name, size: $0.size, maxTimestamp: $0.maxTimestamp) }
             writtenAt = manifest.writtenAt
-            leaderEpoch = manifest.segments.reduce(manifest.leaderEpoch) { max($0, $1.epoch) }
+            leaderEpoch = manifest.highestEpoch
             return
         }
         let names = try listed ?? place.listObjects(in: store)

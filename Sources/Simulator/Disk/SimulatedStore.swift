@@ -166,5 +166,6 @@ extension ArchiveLimits {
         var own = chance
         manifestPageObjects = [2, 7, 512].randomElement(using: &own) ?? 7
         mergeObjectsMin = [2, 4].randomElement(using: &own) ?? 4
+        keepReplaced = .milliseconds([1, 3000].randomElement(using: &own) ?? 1)
     }
 }

@@ -4,6 +4,9 @@ import RecordLog
 import Replication
 
 /// Keeps a partition's manifest in the store equal to the replicated list of its objects. Runs on the leader.
+///
+/// Before it replaces a manifest that it has not written, it checks that the partition knows everything in it. Before it writes the first
+/// one of an owner epoch, it checks that the objects exist.
 final class ManifestUpdater {
     /// Changes whenever the manifest has to.
     struct Extent: Equatable, Sendable {
@@ -16,13 +19,27 @@ final class ManifestUpdater {
     /// What the store is known to have.
     struct Written: Sendable {
         var extent: Extent
-        var archiveID: String
-        var ownerEpoch: UInt32
-        var files: Set<String>
+        var scope: OwnedArchive.Scope
+        var outcome: PartitionManifestWriter.Outcome
+    }
+
+    private enum JobResult: Sendable {
+        case written(PartitionManifestWriter.Outcome)
+        /// The store no longer has what this leader wrote last.
+        case replaced
+        /// The stored manifest has a change that the partition does not know.
+        case ahead
+        case lacks([ArchiveRefiller.Gap])
+        case failed(StorageError)
     }
 
     private let partition: PartitionState
+    private let refiller: ArchiveRefiller
+    /// The store and the owner epoch that the rest of the state is about.
+    private var target: (store: OwnedArchive, scope: OwnedArchive.Scope)?
     private(set) var written: Written?
+    /// The next write must look at all objects, because the store may have something other than ``written``.
+    private var isUncertain = true
     private(set) var isRunning = false
     private(set) var backoff = StoreBackoff()
     private var lastStart = Instant.origin
@@ -34,11 +51,10 @@ final class ManifestUpdater {
 
     /// The least time between two writes while more changes are on their way.
     private static let pause: Duration = .seconds(1)
-
     /// How long after a deletion the manifest is read again. Requests that had timed out may have replaced both copies with older ones.
     private static let lateWriteMax: Duration = .seconds(60)
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    init(_ partition: PartitionState, refiller: ArchiveRefiller) { (self.partition, self.refiller) = (partition, refiller) }
 
     private var extent: Extent {
         Extent(start: partition.logStart, end: partition.archiveEnd, removals: partition.leadership?.archiveRemovals ?? 0)
@@ -46,64 +62,128 @@ final class ManifestUpdater {
 
     var isCurrent: Bool { !partition.usesManifest || written?.extent == extent && !isRunning }
 
+    /// The manifest in the store covers all records below this offset; nil until this leader has written it under the current owner epoch.
+    var end: Int64? { written.flatMap { $0.scope == target?.store.scope ? $0.extent.end : nil } }
+
+    /// Whether the store is known to have nothing that the partition does not know, so that objects may be uploaded.
+    var permitsUploads: Bool { written != nil || refiller.hasSurveyed }
+
     /// The bytes of the objects that the manifest in the store may lack. A restore would not find them.
     var unlistedBytes: Int64 {
         guard partition.isLeading, partition.usesManifest else { return 0 }
         let segments = partition.image.archive.segments
-        guard let end = written?.extent.end else { return segments.last?.size ?? 0 }
+        guard let end = written?.extent.end else { return max(refiller.waitingBytes, segments.last?.size ?? 0) }
         return segments.reversed().prefix { $0.endOffset > end }.reduce(0) { $0 + $1.size }
     }
 
     func retryNow() { backoff.pausedUntil = .origin }
 
     /// The manifest has been deleted, or is about to be.
-    func forget() { (written, backoff) = (nil, StoreBackoff()) }
-
-    /// - Parameter isSettled: no other job is about to change the list of objects.
-    func isDue(at now: Instant, _ access: ArchiveAccess, isSettled: Bool) -> Bool {
-        guard partition.usesManifest, !isRunning, now >= backoff.pausedUntil, isSettled || now - lastStart >= Self.pause else {
-            return false
-        }
-        return written?.extent != extent || written?.ownerEpoch != access.ownerEpoch || written?.archiveID != access.archiveID
-            || now >= nextCheck
+    func forget() {
+        (written, isUncertain, backoff, nextPageCheck, replacedPages) = (nil, true, StoreBackoff(), .origin, [])
+        refiller.forget()
     }
 
-    func write(_ access: ArchiveAccess, epoch: Int32, done: @escaping () -> Void) {
-        let (store, archiveID) = (access.store, access.archiveID)
-        let (clock, extent, place) = (partition.environment.clock, extent, partition.settings.place)
-        let manifest = PartitionManifest(
-            startOffset: extent.start, segments: partition.image.archive.segments, leaderEpoch: epoch, writtenAt: clock.wallTime)
-        let (sequence, pageObjects) = (Int64(clamping: partition.replica.applied.rawValue), partition.limits.archive.manifestPageObjects)
-        let checksPages = (written?.archiveID != archiveID || clock.now >= nextPageCheck) && partition.mutant != .lostManifestPageKept
-        (isRunning, lastStart) = (true, clock.now)
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> Result<(Written, [String]), StorageError> in
+    /// Begins again if the archive or its owner epoch has changed.
+    func aim(at scope: OwnedArchive.Scope, in store: OwnedArchive) {
+        guard scope != target?.scope else { return }
+        target = (store, scope)
+        forget()
+    }
+
+    /// - Parameter isSettled: no other job is about to change the list of objects.
+    func isDue(at now: Instant, isSettled: Bool) -> Bool {
+        guard target != nil, !isRunning, refiller.isIdle, now >= backoff.pausedUntil, isSettled || now - lastStart >= Self.pause else {
+            return false
+        }
+        return written?.extent != extent || isUncertain || now >= nextCheck
+    }
+
+    // MARK: - Writing
+
+    func write(epoch: Int32, done: @escaping () -> Void) {
+        guard let (store, scope) = target else { return done() }
+        let (now, extent) = (partition.environment.clock.now, extent)
+        let checksPages = now >= nextPageCheck
+        let job = makeJob(store, scope, epoch: epoch, checksPages: checksPages)
+        (isRunning, lastStart) = (true, now)
+        partition.replica.offCore(on: partition.environment.archivingLane) { () -> JobResult in
             do {
-                let ownerEpoch = try store.confirm()
-                let outcome = try PartitionManifestWriter(place, ownerEpoch: ownerEpoch, pageObjects: pageObjects)
-                    .write(manifest, sequence: sequence, fences: extent.removals > 0, checksPages: checksPages, to: store)
-                let written = Written(extent: extent, archiveID: archiveID, ownerEpoch: ownerEpoch, files: outcome.files)
-                return .success((written, outcome.replaced))
+                guard try store.confirm() == scope.ownerEpoch else { throw ObjectStoreError.notOwner("the archive has changed its owner") }
+                return try job()
             } catch {
-                return .failure(StorageError(ofArchive: error))
+                return .failed(StorageError(ofArchive: error))
             }
         } done: { [self] result in
             isRunning = false
-            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done() }
+            guard partition.leadership?.epoch == epoch, target?.scope == scope else { return done() }
+            isUncertain = true
             switch result {
-            case .success(let (now, replaced)):
-                // A failed attempt may have left pages, and an earlier owner its whole manifest.
-                if backoff.trouble != nil || written.map({ $0.ownerEpoch != now.ownerEpoch }) ?? false { leadership.mustTidyArchive = true }
-                backoff.succeeded()
-                if checksPages || written == nil { nextPageCheck = clock.now + partition.limits.archive.auditInterval }
-                let precedesDeletions = now.extent.removals != written?.extent.removals ?? 0 || !replaced.isEmpty
-                if precedesDeletions || clock.now >= nextCheck {
-                    nextCheck = clock.now + (precedesDeletions ? Self.lateWriteMax : partition.limits.archive.auditInterval)
-                }
-                written = now
-                replacedPages += replaced
-            case .failure(let error): backoff.failed("cannot write its manifest: \(error.cause)", in: partition)
+            case .written(let outcome): note(Written(extent: extent, scope: scope, outcome: outcome), hasCheckedPages: checksPages)
+            case .replaced: break
+            case .ahead: reportConflict(to: store, scope)
+            case .lacks(let gaps): refiller.begin(gaps)
+            case .failed(let error): backoff.failed("cannot write its manifest: \(error.cause)", in: partition)
             }
             done()
+        }
+    }
+
+    /// - Returns: a function that blocks.
+    private func makeJob(
+        _ store: OwnedArchive, _ scope: OwnedArchive.Scope, epoch: Int32, checksPages: Bool
+    ) -> @Sendable () throws -> JobResult {
+        let (settings, limits, mutant, fences) = (partition.settings, partition.limits.archive, partition.mutant, extent.removals > 0)
+        let manifest = PartitionManifest(
+            startOffset: partition.logStart, segments: partition.image.archive.segments, leaderEpoch: epoch,
+            writtenAt: partition.environment.clock.wallTime)
+        let writer = PartitionManifestWriter(
+            settings.place, ownerEpoch: scope.ownerEpoch, pageObjects: limits.manifestPageObjects,
+            restoredEpoch: settings.archive?.restoredEpoch, keepReplaced: limits.keepReplaced)
+        let stamp = ManifestFile.Stamp(rank: Int64(epoch), sequence: Int64(clamping: partition.replica.applied.rawValue))
+        let rewritten = partition.leadership?.rewrittenOffsets ?? []
+        partition.leadership?.rewrittenOffsets = []
+        if !isUncertain, !checksPages, let change = written?.outcome.change(to: manifest, rewritten: rewritten) {
+            return { try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced }
+        }
+        let (logEnd, hasSurveyed, place, isCompacted) =
+            (partition.highWatermark, refiller.hasSurveyed, settings.place, settings.compaction != nil)
+        return {
+            let stored = try writer.read(from: store)
+            if mutant != .newerManifestOverwritten, try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, in: store) {
+                return .ahead
+            }
+            if !stored.isOwn, !hasSurveyed {
+                let gaps = try ArchiveRefiller.survey(manifest.segments, of: place, ownerEpoch: scope.ownerEpoch, isCompacted, in: store)
+                if !gaps.isEmpty { return .lacks(gaps) }
+            }
+            return .written(
+                try writer.write(
+                    manifest, over: stored, sequence: stamp.sequence, fences: fences,
+                    checksPages: checksPages && mutant != .lostManifestPageKept, to: store))
+        }
+    }
+
+    private func note(_ result: Written, hasCheckedPages: Bool) {
+        let (now, interval) = (partition.environment.clock.now, partition.limits.archive.auditInterval)
+        // A failed attempt may have left pages.
+        if backoff.trouble != nil { partition.leadership?.mustTidyArchive = true }
+        backoff.succeeded()
+        if hasCheckedPages { nextPageCheck = now + interval }
+        let precedesDeletions = result.extent.removals != written?.extent.removals ?? 0 || !result.outcome.replaced.isEmpty
+        if precedesDeletions || now >= nextCheck { nextCheck = now + (precedesDeletions ? Self.lateWriteMax : interval) }
+        (written, isUncertain) = (result, false)
+        replacedPages += result.outcome.replaced
+    }
+
+    /// A deposed leader finds its successor's manifest. If this replica still leads, no leader of this cluster can have written it.
+    private func reportConflict(to store: OwnedArchive, _ scope: OwnedArchive.Scope) {
+        let reason = "the manifest of \(partition.name) has changes that the partition does not know"
+        written = nil
+        refiller.forget()
+        backoff.failed(reason, at: partition.environment.clock.now)
+        partition.replica.confirmLeadership { isLeading in
+            if isLeading { store.noteConflict(reason, in: scope) }
         }
     }
 }

@@ -77,11 +77,53 @@ private final class UnlistedStore: ObjectStore {
         #expect(isEqual)
     }
 
+    @Test func aChangeLooksOnlyAtThePagesThatItAffects() throws {
+        let writer = PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4)
+        let written = try writer.write(manifest(0..<1000), sequence: 0, to: store)
+        var next = manifest(1..<1001)
+        next.segments[500].generation = 1
+        let change = written.change(to: next, rewritten: [next.segments[500].baseOffset..<next.segments[500].endOffset])
+        #expect((change.layout.parts.flatMap { $0.before } + change.layout.rest).count == 3 + 4 + 1)
+        #expect(try writer.write(change, sequence: 1, to: store)?.replaced.count == 2 && read() == next)
+        // The store no longer has what the change is based on.
+        #expect(try writer.write(change, sequence: 2, to: store) == nil)
+    }
+
+    @Test func aStoredManifestIsAheadIfItHasAChangeThatThePartitionDoesNot() throws {
+        var stored = manifest(2..<12)
+        stored.segments[1].generation = 2
+        try write(stored, sequence: 7)
+        func isAhead(rank: Int64 = 2, sequence: Int64 = 9, _ change: (inout PartitionManifest) -> Void = { _ in }) throws -> Bool {
+            var own = stored
+            change(&own)
+            return try PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4).read(from: store)
+                .isAhead(of: own, stamp: .init(rank: rank, sequence: sequence), logEnd: own.endOffset, in: store)
+        }
+        func merge(_ own: inout PartitionManifest) {
+            own.segments.removeSubrange(3...5)
+            (own.segments[2].endOffset, own.segments[2].generation) = (80, 3)
+        }
+        let known = [
+            try isAhead(), try isAhead(merge), try isAhead { $0.segments += manifest(12..<14).segments },
+            try isAhead { $0 = manifest(5..<12) },
+            try isAhead { $0.segments[1].generation = 3 },
+        ]
+        let unknown = [
+            try isAhead(rank: 0), try isAhead(sequence: 6), try isAhead { $0.segments.removeLast() }, try isAhead { $0.segments = [] },
+            try isAhead { $0.segments[1].generation = 1 }, try isAhead { $0.segments[5].epoch = 2 },
+            try isAhead { ($0.startOffset, $0.segments) = (10, manifest(1..<2).segments + stored.segments) },
+        ]
+        #expect(!known.contains(true) && !unknown.contains(false), "\(known) \(unknown)")
+    }
+
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
     func itFollowsUploadsRetentionAndMergesAndLeavesNoPageBehind(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var current = manifest(0..<0)
+        let writer = PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4)
+        var outcome = try writer.write(current, sequence: 0, to: store)
         for step in 1...60 {
+            var rewritten: [Range<Int64>] = []
             let (count, end) = (current.segments.count, current.endOffset / 10)
             switch Int.random(in: 0..<4, using: &random) {
             case 0 where count > 0:
@@ -94,13 +136,19 @@ private final class UnlistedStore: ObjectStore {
                 var merged = current.segments[first]
                 (merged.endOffset, merged.generation) = (current.segments[last].endOffset, UInt32(step))
                 current.segments.replaceSubrange(first...last, with: [merged])
+                rewritten = [merged.baseOffset..<merged.endOffset]
             default: current.segments += manifest(end..<end + Int64.random(in: 1...9, using: &random)).segments
             }
-            try write(current, sequence: Int64(step))
+            if random.chance(0.3) {
+                outcome = try writer.write(current, sequence: Int64(step), to: store)
+            } else {
+                outcome = try #require(
+                    try writer.write(outcome.change(to: current, rewritten: rewritten), sequence: Int64(step), to: store))
+            }
+            for page in outcome.replaced { store.remove(page) }
             try #require(try read() == current)
         }
-        let files = try PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4).write(current, sequence: 61, to: store).files
-        #expect(store.names == files.sorted())
+        #expect(store.names == outcome.files.sorted())
     }
 
     @Test func anUnchangedManifestIsNotWrittenAgainByANewLeader() throws {

@@ -34,7 +34,7 @@ struct ArchiveStatus: AsyncParsableCommand {
 
     /// The problems of the archive as a whole, with the state that each gives to the topics. The worst comes first.
     private static let problemStates: [(kind: NodeProblem.Kind, state: String)] = [
-        (.archiveNotOwned, "not owned"), (.archiveMisplaced, "misplaced"), (.archiveIncomplete, "incomplete"),
+        (.archiveNotOwned, "not owned"), (.archiveMisplaced, "misplaced"), (.archiveAhead, "outdated"), (.archiveIncomplete, "incomplete"),
         (.recoveryPointStalled, "point overdue"),
     ]
 
@@ -76,7 +76,15 @@ struct ArchiveStatus: AsyncParsableCommand {
             topics[part.topic] = line
         }
         let lines = topics.values.sorted { $0.topic < $1.topic }
-        var warnings = accounts.compactMap { NodeArchive($0.account)?.facts.warning(of: NodeID($0.node)) }
+        var warnings: [String] = []
+        // A node that leaves the archive alone says why, and what to do. That its uploads fail adds nothing.
+        for (node, account) in accounts {
+            if let bar = account.problems.first(where: { HealthProblem.Kind($0.kind).barsArchive }) {
+                if !warnings.contains(where: { $0.contains(bar.text) }) { warnings.append("node \(node): \(bar.text): \(bar.remedy)") }
+            } else if let warning = NodeArchive(account)?.facts.warning(of: NodeID(node)) {
+                warnings.append(warning)
+            }
+        }
         var kinds: Set<String> = []
         let troubles = lines.compactMap(\.trouble)
         for (node, account) in accounts {

@@ -72,7 +72,7 @@ struct RestoreTarget {
         let configs = try await client.topicConfigs(name)
         let text: String? = configs.first { $0.name == key }?.value
         guard let has = ArchiveOrigin(text ?? ""), let wanted = ArchiveOrigin(restore.configs(asTopic: name)[key] ?? ""),
-            has.topicID == wanted.topicID, has.isReadOnly == wanted.isReadOnly
+            has.topicID == wanted.topicID, has.isReadOnly == wanted.isReadOnly, has.ownerEpoch == wanted.ownerEpoch
         else { return .conflict }
         // The offsets of this run must belong to the same point as the topic's records. A running owner renews its point.
         let hasPoint = !has.isWhole && !has.ends.isEmpty
