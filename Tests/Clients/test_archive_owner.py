@@ -1,6 +1,7 @@
 """Only the cluster that owns an archive changes it, and nothing waits longer for it than it must."""
 
 import json
+import shutil
 import threading
 import time
 from collections.abc import Callable
@@ -42,8 +43,13 @@ def problems(node: Node) -> set[tuple[str, int | None]]:
     return {(problem["kind"], problem.get("node")) for problem in verdict["problems"]}
 
 
-def restore(node: Node, endpoint: str) -> str:
-    return node.martlet("archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", endpoint, **s3.VARIABLES)
+def restore(node: Node, endpoint: str, *words: str, status: int = 0) -> str:
+    place = ("--archive", QUICK["archive"], "--archive-endpoint", endpoint)
+    return node.martlet("archive", "restore", *place, *words, status=status, **s3.VARIABLES)
+
+
+def records_in(node: Node, topic: str) -> int:
+    return len(Confluent(node.address).replay(topic, 0))
 
 
 def test_an_old_cluster_that_comes_back_leaves_the_archive_to_the_new_one(real_store: s3.RealStore, new_node: Callable[..., Node]) -> None:
@@ -73,6 +79,65 @@ def test_an_old_cluster_that_comes_back_leaves_the_archive_to_the_new_one(real_s
     new.start()
     Confluent(new.address).delete_topic("orders")
     until(lambda: not objects(endpoint, "test/topics/") and not objects(endpoint, "test/manifest/topics/"), "the owner's objects are left")
+
+
+def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.RealStore, new_node: Callable[..., Node]) -> None:
+    endpoint = real_store.endpoint
+    node = archiving_node(new_node, endpoint, SLOW)
+    data, backup = node.directory / "data", node.directory / "backup"
+    Confluent(node.address).create_topic("orders", 1, TIERED)
+    produce(node, "orders", 100)
+    node.stop()
+    shutil.copytree(data, backup)
+    node.start()
+    produce(node, "orders", 60)
+    node.martlet("archive", "flush")
+    node.stop()
+    before = objects(endpoint)
+
+    shutil.rmtree(data)
+    backup.rename(data)
+    node.start()
+    produce(node, "orders", 10)
+    until(lambda: problems(node) == {("archive_ahead", 1)}, "the backup does not report that the archive is ahead")
+    until(lambda: "failing" in node.martlet("archive", "status", status=1), "the status shows nothing")
+    assert node.martlet("archive", "status", status=1).count("archive.takeover.epoch=1") == 1
+    assert "ahead of this cluster" in node.martlet("archive", "flush", "--wait", "1", status=1)
+    assert objects(endpoint) == before
+
+    node.martlet("cluster", "configure", "archive.takeover.epoch=1")
+    until(lambda: not problems(node), "the cluster does not take over")
+    node.martlet("archive", "flush")
+    node.martlet("archive", "status")
+    # Both histories can be restored.
+    restore(node, endpoint, "--read-only", "orders", "--as", "now")
+    restore(node, endpoint, "--read-only", "orders", "--as", "earlier", "--owner-epoch", "1")
+    assert (records_in(node, "now"), records_in(node, "earlier")) == (110, 160)
+
+
+def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    endpoint, bucket = store.endpoint, s3.client(store.endpoint)
+    old = archiving_node(new_node, endpoint, SLOW)
+    Confluent(old.address).create_topic("t", 1, TIERED)
+    for _ in range(3):
+        produce(old, "t", 1)
+        old.martlet("archive", "flush")
+    old.kill()
+    hidden = sorted(objects(endpoint, "test/topics/"))[1]
+    content = bucket.get_object(Bucket="records", Key=hidden)["Body"].read()
+    bucket.delete_object(Bucket="records", Key=hidden)
+    new = archiving_node(new_node, endpoint, SLOW)
+    assert "must be below" in restore(new, endpoint, "--owner-epoch", "1", status=1)
+    restore(new, endpoint, "--skip-gaps")
+    assert records_in(new, "t") == 1
+
+    Confluent(new.address).delete_topic("t")
+    assert new.says("its objects stay for")
+    bucket.put_object(Bucket="records", Key=hidden, Body=content)
+    restore(new, endpoint, "--owner-epoch", "1")
+    produce(new, "t", 1)
+    new.martlet("archive", "flush")
+    assert records_in(new, "t") == 4 and not problems(new)
 
 
 def test_a_node_with_another_prefix_is_reported(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:

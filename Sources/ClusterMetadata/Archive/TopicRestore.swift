@@ -15,6 +15,9 @@ package struct TopicRestore: Sendable {
         package var passesEnds = false
 
         package init(target: String) { self.target = target }
+
+        /// The cluster whose recovery points do not count. The target's own point lacks the offsets of a restore that was interrupted.
+        package var excludedCluster: String? { isReadOnly ? nil : target }
     }
 
     package struct Part: Sendable {
@@ -30,6 +33,8 @@ package struct TopicRestore: Sendable {
         package var cut: Int64?
         /// The newest timestamp in the oldest object. Only for a topic whose retention settings are uncertain.
         var oldestTimestamp: Int64?
+        /// The highest leader epoch of the owners after the one that is restored.
+        var laterEpoch: Int32 = 0
 
         package var endOffset: Int64 { cut ?? history.endOffset }
     }
@@ -39,9 +44,11 @@ package struct TopicRestore: Sendable {
     package let parts: [Part]
     /// nil if the topic is restored whole.
     package let point: RecoveryPoint?
-    /// The groups' offsets at that point.
+    /// The groups' offsets in that point.
     package let offsets: [RecoveryPoint.GroupOffsets]
     private let options: Options
+    /// nil if the latest owner's state is restored.
+    private let ownerEpoch: UInt32?
 
     /// How far the new topic's leader epochs begin above the archived ones. Epochs are part of the objects' names, and the former owner may
     /// elect further leaders.
@@ -52,32 +59,34 @@ package struct TopicRestore: Sendable {
     package static func plan(
         _ entries: [ArchiveInventory.Entry], of inventory: ArchiveInventory, _ options: Options, in store: any ObjectStore
     ) throws -> [TopicRestore] {
-        // The target's own point lacks the offsets of a restore that was interrupted.
-        let excluded: String? = options.isReadOnly ? nil : options.target
-        let points = entries.map { inventory.point(for: $0.topic, excluding: excluded) }
-        let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1?.topic.ends.count ?? 0) : 0 }
+        let points = entries.map { inventory.point(for: $0.topic, excluding: options.excludedCluster) }
+        let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1.ends?.count ?? 0) : 0 }
         let all = entries.indices.flatMap { topic in (0..<counts[topic]).map { (topic: topic, index: $0) } }
-        let epoch = inventory.owner?.epoch ?? 0
+        let (epoch, latest) = (inventory.source?.epoch ?? 0, inventory.owner?.epoch ?? 0)
+        let earlier = epoch < latest ? epoch : nil
         let histories = try store.mapConcurrently(all) { topic, index in
             let entry = entries[topic]
             return try ArchivedPartition(entry.place(Int32(index)), ownerEpoch: epoch, listed: entry.listed[Int32(index)] ?? [], in: store)
         }
         // One partition after another, because each probes concurrently. Normally the listing leaves nothing to probe.
         let found = try zip(all, histories).map { at, history in
-            let ends = points[at.topic]?.topic.ends
+            let ends = points[at.topic].ends
             return try part(
                 history, listed: entries[at.topic].listed[Int32(at.index)] ?? [],
                 recoveryEnd: ends.map { at.index < $0.count ? $0[at.index] : 0 }, ownerEpoch: epoch, options, in: store)
         }
-        var parts = try store.mapConcurrently(Array(zip(all, found))) { at, part in
-            try examine(part, isUndescribed: entries[at.topic].isUndescribed, options, in: store)
+        var parts = try store.mapConcurrently(Array(zip(all, found))) { at, part -> Part in
+            var part = try examine(part, isUndescribed: entries[at.topic].isUndescribed, options, in: store)
+            if earlier != nil { part.laterEpoch = try ArchivedPartition(part.history.place, ownerEpoch: latest, in: store).leaderEpoch }
+            return part
         }[...]
         return entries.indices.map { number in
             defer { parts = parts.dropFirst(counts[number]) }
-            let at = options.isLatest || !entries[number].topic.isArchived ? nil : points[number]
-            return TopicRestore(
-                entry: entries[number], parts: Array(parts.prefix(counts[number])), point: at?.point,
-                offsets: at?.point == nil ? [] : inventory.offsets(of: entries[number].topic, excluding: excluded), options: options)
+            let (entry, own) = (entries[number], Array(parts.prefix(counts[number])))
+            guard !options.isLatest, entry.topic.isArchived, case .found(let point, _, let offsets) = points[number] else {
+                return TopicRestore(entry: entry, parts: own, point: nil, offsets: [], options: options, ownerEpoch: earlier)
+            }
+            return TopicRestore(entry: entry, parts: own, point: point, offsets: offsets, options: options, ownerEpoch: earlier)
         }
     }
 
@@ -159,7 +168,9 @@ package struct TopicRestore: Sendable {
         // A rehearsal must not publish into the original's destination.
         if options.isReadOnly { configs[TopicConfigs.seaweedmqTopic.name] = nil }
         guard entry.topic.isArchived else { return configs }
-        var origin = ArchiveOrigin(topicID: entry.topic.id, epoch: (parts.map(\.history.leaderEpoch).max() ?? 0) + Self.epochGap)
+        let highest: Int32 = parts.map { max($0.history.leaderEpoch, $0.laterEpoch) }.max() ?? 0
+        var origin = ArchiveOrigin(topicID: entry.topic.id, epoch: highest + Self.epochGap)
+        origin.ownerEpoch = ownerEpoch
         origin.topicName = name == entry.topic.folder ? nil : entry.topic.folder
         origin.isReadOnly = options.isReadOnly
         origin.skipsGaps = options.skipsGaps && parts.contains { $0.history.hasManifest && !$0.missing.isEmpty }

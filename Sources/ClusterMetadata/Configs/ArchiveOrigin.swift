@@ -1,7 +1,7 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
 ///
-/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole` and
-/// `:ends=LIST` may follow.
+/// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole`,
+/// `:owner=EPOCH` and `:ends=LIST` may follow.
 package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
     package var topicID: String
@@ -20,6 +20,8 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     package var ends: [Int64?] = []
     /// The topic is restored without a recovery point, and ``ends`` are the ends of its archive.
     package var isWhole = false
+    /// The owner epoch whose manifests are restored; nil for the latest.
+    package var ownerEpoch: UInt32?
 
     /// The offsets are written in base 36, so that thousands fit into a setting.
     private static let radix = 36
@@ -41,6 +43,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
             case "whole" where value.isEmpty: isWhole = true
             case "name" where !value.isEmpty && value != "." && value != ".." && Self.isPlain(value, besides: "-_."):
                 topicName = String(value)
+            case "owner" where UInt32(value) != nil: ownerEpoch = UInt32(value)
             case "ends":
                 for number in value.split(separator: ",", omittingEmptySubsequences: false) {
                     let end = Int64(number, radix: Self.radix)
@@ -68,6 +71,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
         if isReadOnly { parts.append("read-only") }
         if skipsGaps { parts.append("skip-gaps") }
         if isWhole { parts.append("whole") }
+        if let ownerEpoch { parts.append("owner=\(ownerEpoch)") }
         if !ends.isEmpty { parts.append("ends=" + ends.map { $0.map { String($0, radix: Self.radix) } ?? "" }.joined(separator: ",")) }
         return parts.joined(separator: ":")
     }

@@ -33,6 +33,8 @@ package enum OwnKey: String, CaseIterable {
     case queueFiler = "seaweedmq.filer"
     case cores
     case featureLevelMax = "feature-level-max"
+    case ephemeral
+    case readyFile = "ready-file"
     case logLevel = "log-level"
     case logFormat = "log-format"
 
@@ -47,7 +49,7 @@ package enum OwnKey: String, CaseIterable {
         case .dataDir: [BrokerConfigs.logDirs.name, BrokerConfigs.logDir.name]
         case .listen: [BrokerConfigs.listeners.name]
         case .advertised: [BrokerConfigs.advertisedListeners.name]
-        case .peers: ["controller.quorum.voters"]
+        case .peers: [KafkaQuorum.voters]
         case .tlsCertificate: [BrokerConfigs.sslKeystoreLocation.name]
         case .tlsCA: [BrokerConfigs.sslTruststoreLocation.name]
         default: []

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import TransportSecurity
 
 /// How the web console reaches the cluster. It is a client like any other, and has no identity of its own.
@@ -6,6 +7,8 @@ package struct ConsoleOptions {
     package var listener: ListenerOptions?
     /// A file with the CAs that the console trusts on that listener; nil for the system's trusted CAs.
     package var authorities: String?
+    /// The password of that file, if it is a PKCS#12 store.
+    package var authoritiesPassword: String?
     /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
 
@@ -23,12 +26,16 @@ package struct ConsoleOptions {
             listener = named
             tokenAllowsChanges = true
         } else {
-            let fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
+            var fit = Self.fit(listeners, admin: admin).filter { !$0.requiresCertificate }
+            // A single-address listener hides the nodes that the console shows.
+            let hiding = ConfigKind.list(settings[BrokerConfigs.singleAddressListeners.name]?.value ?? "").map { $0.uppercased() }
+            if fit.contains(where: { !hiding.contains($0.name) }) { fit.removeAll { hiding.contains($0.name) } }
             // Prefer a listener on a host that the nodes use for each other. They may not reach a port that is published for a container's
             // host.
             listener = fit.first { peerHosts.contains(($0.advertised ?? $0.address).host) } ?? fit.first
         }
         authorities = settings[OwnKey.consoleCA.rawValue]?.value ?? listener?.tls?.files.authorities
+        authoritiesPassword = listener?.tls?.files.authoritiesPassword
     }
 
     /// The listeners that the console may use. SASL listeners come first. Without any, an admin port that other machines can reach may use

@@ -1,4 +1,3 @@
-package import Environment
 package import RecordLog
 
 /// A topic's tiered storage settings.
@@ -17,6 +16,10 @@ package struct ArchiveSettings: Hashable, Sendable {
     package var skipsGaps = false
     /// By partition: its end offset at the recovery point that it is restored to. Without one, it is restored whole.
     package var recoveryEnds: [Int64?] = []
+    /// For a restored topic: a leader epoch below all of its own, and not below any of its origin.
+    package var restoredEpoch: Int32?
+    /// The owner whose manifests are restored; nil for the latest.
+    package var restoredOwnerEpoch: UInt32?
     /// Stored with the objects, so that a restore can recreate the topic.
     package var topic: ArchivedTopic
 
@@ -43,63 +46,19 @@ package struct ArchiveReport: Hashable, Sendable {
     package var trouble: String?
 }
 
-/// Exponential backoff for retries after the object store has failed.
-struct StoreBackoff {
-    var pausedUntil = Instant.origin
-    private var pause = Self.pauseMin
-    /// Why the last attempt failed; nil if it succeeded.
-    private(set) var trouble: String?
-
-    private static let pauseMin: Duration = .seconds(1)
-    private static let pauseMax: Duration = .seconds(60)
-
-    var isAtLongest: Bool { pause == Self.pauseMax }
-
-    mutating func failed(_ why: String, at now: Instant) {
-        trouble = why
-        pausedUntil = now + pause
-        pause = min(pause * 2, Self.pauseMax)
-    }
-
-    /// As ``failed(_:at:)``, and logs the cause unless it is the same as last time.
-    mutating func failed(_ why: String, in partition: PartitionState) {
-        if trouble != why { partition.environment.log(.warning, "\(partition.name) cannot be archived: \(why)") }
-        failed(why, at: partition.environment.clock.now)
-    }
-
-    mutating func succeeded() { (trouble, pause) = (nil, Self.pauseMin) }
-}
-
 /// What a node may do in the object store at the moment.
 package struct ArchiveAccess: Sendable {
     package let store: OwnedArchive
     /// nil if the cluster is not known to own the archive.
-    package let ownerEpoch: UInt32?
-    /// Whether another cluster is known to own the archive.
-    let isForeign: Bool
+    let scope: OwnedArchive.Scope?
+    /// Whether the archive is known to be another cluster's, or ahead of this one.
+    let isBarred: Bool
     /// Why the node cannot write; nil if it can, or is still finding out.
     package let obstacle: String?
-    /// The archive that the cluster has recorded as its own.
-    let archiveID: String
 
-    package init(_ store: OwnedArchive, archiveID: String, obstacle: String?, mutant: Mutant?) {
-        (self.store, self.archiveID, self.obstacle) = (store, archiveID, obstacle)
-        switch store.standing {
-        case .owned(let epoch): (ownerEpoch, isForeign) = (epoch, false)
-        case .foreign(let owner) where mutant == .formerOwnerKeepsWriting: (ownerEpoch, isForeign) = (max(1, owner.epoch - 1), false)
-        case .foreign: (ownerEpoch, isForeign) = (nil, true)
-        case .unknown, .misplaced: (ownerEpoch, isForeign) = (nil, false)
-        }
-    }
-}
-
-extension OwnedArchive {
-    /// Whether another cluster is known to own the archive. It makes no request.
-    package var isForeign: Bool { if case .foreign = standing { true } else { false } }
-
-    /// The check before a deletion in a cluster whose feature level has no owners. A restore may have given its archive one. Blocks.
-    package func confirmNoOtherOwner() throws(ObjectStoreError) {
-        let standing = try check()
-        if case .foreign = standing { throw .notOwner(standing.refusal ?? "") }
+    package init(_ store: OwnedArchive, obstacle: String?) {
+        let scope = store.scope
+        (self.store, self.scope, self.obstacle) = (store, scope, obstacle)
+        isBarred = scope == nil && store.standing.isBarred
     }
 }

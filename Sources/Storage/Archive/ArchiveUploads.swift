@@ -29,6 +29,8 @@ final class ArchiveUploads {
     private var running = Deque<Upload>()
     /// An upload was given up. Those after it would leave a gap, so they are given up too.
     private var isBroken = false
+    /// An earlier owner has used the name of an upload for other records. Objects then get a generation, which makes their names differ.
+    private var avoidsNames = false
     private var flushEnd: Int64 = 0
     private(set) var backoff = StoreBackoff()
 
@@ -84,7 +86,9 @@ final class ArchiveUploads {
     func start(to store: any ObjectStore, _ owned: OwnedArchive?, epoch: Int32, progress: @escaping () -> Void, done: @escaping () -> Void)
     {
         let settings = partition.settings
-        let (place, topic, isCompacted) = (settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil)
+        let (place, topic, isCompacted) = (
+            settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil || avoidsNames
+        )
         let copy = partition.log.copy(from: nextOffset, bytesMax: partition.limits.archive.objectBytesMax)
         let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? generations.next() : nil
         let upload = Upload(copy, done: done)
@@ -122,6 +126,7 @@ final class ArchiveUploads {
                 return mutant == .unsentCountsAsArchived ? nil : .archiveUnavailable("\(error)")
             }
         } done: { [self] failure in
+            if failure == .archiveUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }
             finish(upload, with: failure, epoch)
         }
     }
@@ -220,7 +225,7 @@ final class ArchiveUploads {
         }
         // Usually this leader uploaded the object before, and the response was lost. But another cluster may have used the name.
         if try store.read(name) == object.content { return }
-        try owned?.confirmNow()
+        guard owned == nil else { throw .exists }
         try store.replace(name, object.content)
     }
 }

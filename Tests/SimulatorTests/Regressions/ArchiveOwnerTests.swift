@@ -14,24 +14,13 @@ import Testing
 
 /// What clusters write to the archive and delete from it. See ``ScriptedCluster`` for the role of the mutants.
 @Suite struct ArchiveOwnerTests {
-    /// A second cluster on the same prefix, which has restored the first one's topic.
-    private func restore(from old: ScriptedCluster, takesOver: Bool = true, isReadOnly: Bool = false) throws -> ScriptedCluster {
-        let new = try ScriptedCluster.archiving(seed: 3)
-        new.store.share(old.bucket)
-        if takesOver { try old.bucket.handOver(to: "\(try #require(new.metadata(on: 1)).clusterID)") }
-        var origin = ArchiveOrigin(topicID: old.place.topicID, epoch: 1000)
-        origin.isReadOnly = isReadOnly
-        try new.createPartition(on: [1], configs: ["archive.origin": "\(origin)"])
-        return new
-    }
-
     // MARK: - Ownership
 
     @Test(arguments: [nil, Mutant.formerOwnerKeepsWriting])
     func anOldClusterThatComesBackWritesAndDeletesNothingAndSaysSo(mutant: Mutant?) throws {
         let old = try ScriptedCluster.withArchivedRecords(mutant: mutant)
         old.kill(1)
-        let new = try restore(from: old)
+        let new = try old.restored()
         try new.run(until: "the partition is restored") { new.replica(on: 1)?.highWatermark == 5 }
         try new.appendRecords(3)
         try new.awaitManifest(end: 8)
@@ -53,11 +42,15 @@ import Testing
     @Test(arguments: [nil, Mutant.ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest])
     func aClusterThatTakesOverFindsEveryObjectThatTheManifestNames(mutant: Mutant?) throws {
         var (losses, deletions) = (0, 0)
-        for moment in 0..<12 {
+        for moment in 0..<20 {
             let old = try ScriptedCluster.withArchivedRecords(mutant: mutant)
             let (bucket, place, seen) = (old.bucket, old.place, Recorded<[String]>())
-            let requests = old.recordRequests { number, _ in
-                guard number == moment else { return nil }
+            let counted = Recorded<SimulatedStore.Request>()
+            let requests = old.recordRequests { _, request in
+                // The first recovery point is being published at the same time.
+                guard !"\(request)".contains("recovery/") else { return nil }
+                counted.add(request)
+                guard counted.all.count == moment + 1 else { return nil }
                 #expect(throws: Never.self) {
                     try bucket.handOver(to: "other")
                     seen.add(try #require(try bucket.manifest(of: place)).segments.map { place.name(of: $0) })
@@ -107,6 +100,58 @@ import Testing
         try cluster.awaitManifest(end: 5)
     }
 
+    @Test(arguments: [nil, Mutant.formerOwnerKeepsWriting])
+    func aClusterAtAnOlderFeatureLevelStopsWhenARestoreTakesItsArchive(mutant: Mutant?) throws {
+        let old = try ScriptedCluster.archiving(mutant: mutant, isOld: true)
+        try old.createPartition(on: [1])
+        try old.archiveRecords(2)
+        try old.bucket.handOver(to: "other")
+        let before = old.bucket.objects
+        try old.run(for: ArchiveLimits().ownerCheckAgeMax)
+        try old.appendRecords(2)
+        try old.run(for: .seconds(2))
+        try old.deleteRecords(before: 2)
+        try old.run(for: .seconds(2))
+        guard mutant == nil else { return #expect(old.bucket.objects != before) }
+        #expect(old.problems(on: 1) == [.archiveNotOwned])
+        try old.commit(.deleteTopic(id: old.world.topics[0].id))
+        try old.run(for: .seconds(2))
+        #expect(old.bucket.objects == before)
+    }
+
+    @Test func topicsThatWereNeverRestoredStayInTheManifestOfAnUpgradedCluster() throws {
+        let (other, cluster) = (try ScriptedCluster.archiving(seed: 3, isOld: true), try ScriptedCluster.archiving(isOld: true))
+        other.store.share(cluster.bucket)
+        for each in [other, cluster] {
+            try each.createPartition(on: [1])
+            try each.archiveRecords(1)
+        }
+        try cluster.upgrade()
+        try cluster.run(until: "the cluster has a manifest") {
+            (try? ClusterManifest.read(ownerEpoch: 1, in: cluster.bucket))?.ownerEpoch == 1
+        }
+        let inventory = try ArchiveInventory(reading: cluster.bucket)
+        #expect(Set(inventory.entries.filter { $0.standing == .current }.map(\.topic.id)) == [other.place.topicID, cluster.place.topicID])
+        #expect(inventory.entries.count == 2 && inventory.current().map(\.topic.id) == [cluster.place.topicID])
+    }
+
+    @Test(arguments: [0, 2])
+    func aNewArchiveGetsTheRecordsThatTheNodeHasAndTheFirstFlushReportsTheOthers(dropped: Int) throws {
+        let cluster = try ScriptedCluster.archiving()
+        try cluster.createPartition(on: [1])
+        try cluster.archiveRecords(dropped)
+        if dropped > 0 { try cluster.dropLocalCopies() }
+        try cluster.commit(.setTopicConfigs(topic: cluster.world.topics[0].id, [ConfigUpdate(name: "local.retention.bytes", value: "-2")]))
+        try cluster.archiveRecords(3)
+        _ = try cluster.flush()
+        cluster.store.share(SimulatedBucket([:]))
+        try cluster.configure("archive.id", nil)
+        let progress = try cluster.flush(id: 2)
+        #expect(progress.flushed == [cluster.partition] && progress.waiting == 0 && progress.failing == 0)
+        #expect(try cluster.absentObjects(ownerEpoch: 1).count == dropped && cluster.recordObjects.count == 3)
+        #expect(cluster.problems(on: 1) == (dropped > 0 ? [.archiveIncomplete] : []))
+    }
+
     @Test func anIdleClusterThatHasLostTheArchiveFailsAFlushAndKeepsItsLocalCopies() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         try cluster.bucket.handOver(to: "other")
@@ -120,7 +165,7 @@ import Testing
     @Test func aRehearsalLeavesTheOwnersArchiveAlone() throws {
         let owner = try ScriptedCluster.withArchivedRecords()
         let before = owner.bucket.objects
-        let rehearsal = try restore(from: owner, takesOver: false, isReadOnly: true)
+        let rehearsal = try owner.restored(takesOver: false, origin: { $0.isReadOnly = true })
         try rehearsal.run(until: "the partition is restored") { rehearsal.replica(on: 1)?.highWatermark == 5 }
         try rehearsal.appendRecords(2)
         try rehearsal.deleteRecords(before: 7)
@@ -137,7 +182,7 @@ import Testing
     func deletingARestoredTopicRemovesItsObjectsOnlyIfTheRestoreHadFinished(finishes: Bool) throws {
         let old = try ScriptedCluster.withArchivedRecords()
         let objects = old.recordObjects
-        let new = try restore(from: old)
+        let new = try old.restored()
         // The restore has not read anything yet.
         _ = new.recordRequests { _, request in
             guard !finishes, case .read(let name) = request, name.contains("topics/") && !name.contains("/0000000002") else { return nil }
@@ -230,15 +275,12 @@ import Testing
         let cluster = try ScriptedCluster.withArchivedRecords()
         let credential = ScramCredential(salt: [1], iterations: 4096, storedKey: [2], serverKey: [3])
         let rule = AccessRule(.allow, .read, on: ResourcePattern(.topic, "t", isPrefix: false), to: "User:alice", from: "*")
-        func configure(_ name: String, _ value: String) throws {
-            try cluster.commit(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: name, value: value)]))
-        }
         func manifest() throws -> ClusterManifest {
             try cluster.run(for: .seconds(2))
             return try #require(try ClusterManifest.read(ownerEpoch: 1, in: cluster.bucket))
         }
-        try configure("log.retention.ms", "-1")
-        try configure("ssl.key.password", "secret")
+        try cluster.configure("log.retention.ms", "-1")
+        try cluster.configure("ssl.key.password", "secret")
         try cluster.commit(.setCredential(user: "alice", .sha256, credential))
         try cluster.commit(.addRules([rule]))
         let found = try manifest()
@@ -251,7 +293,7 @@ import Testing
             // Whatever it decodes to must be a manifest that can be written again.
             if let changed = try? ClusterManifest(decoding: ByteBuffer(bytes: bytes)) { _ = try ClusterManifest(decoding: changed.encoded) }
         }
-        try configure("archive.users.enable", "false")
+        try cluster.configure("archive.users.enable", "false")
         #expect(try manifest().credentials.isEmpty)
     }
 }

@@ -72,7 +72,7 @@ struct RestoreTarget {
         let configs = try await client.topicConfigs(name)
         let text: String? = configs.first { $0.name == key }?.value
         guard let has = ArchiveOrigin(text ?? ""), let wanted = ArchiveOrigin(restore.configs(asTopic: name)[key] ?? ""),
-            has.topicID == wanted.topicID, has.isReadOnly == wanted.isReadOnly
+            has.topicID == wanted.topicID, has.isReadOnly == wanted.isReadOnly, has.ownerEpoch == wanted.ownerEpoch
         else { return .conflict }
         // The offsets of this run must belong to the same point as the topic's records. A running owner renews its point.
         let hasPoint = !has.isWhole && !has.ends.isEmpty
@@ -108,7 +108,8 @@ struct RestoreTarget {
     func awaitRecords(of topic: PlannedTopic) async throws -> [TopicPartition: Range<Int64>] {
         let partitions = try await client.waitForTopic(topic.name).partitions.map { TopicPartition(topic.name, $0.index) }
         let extents = try await awaitExtents(of: partitions, topic.name)
-        for part in topic.restore.parts where topic.state == .new {
+        // Without the ends in `archive.origin`, an earlier run may have left a partition empty.
+        for part in topic.restore.parts where topic.state == .new || !takesOriginOptions {
             let partition = TopicPartition(topic.name, part.history.place.partition)
             // Compaction may have removed the offsets right before a cut.
             let needed =
