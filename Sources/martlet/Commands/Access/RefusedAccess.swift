@@ -32,7 +32,7 @@ struct RefusedAccess: AsyncParsableCommand {
 
     func run() async throws {
         let lines = try await cluster.withClient { client in
-            try await client.accounts().flatMap { node, account in
+            try await NodeAccount.all(from: client).flatMap { node, account in
                 if account.refusalsDropped > 0 {
                     Console.note(
                         "node \(node) has dropped \(account.refusalsDropped) older entries, of the principals with the most denials")

@@ -25,7 +25,7 @@ struct ThrottledClients: AsyncParsableCommand {
 
     func run() async throws {
         let lines = try await cluster.withClient { client in
-            try await client.accounts().flatMap { node, account in
+            try await NodeAccount.all(from: client).flatMap { node, account in
                 account.quotaRests.map { Line(node: node, who: $0.who, quota: $0.quota, restedSeconds: $0.seconds) }
             }
         }

@@ -63,7 +63,7 @@ struct ArchiveStatus: AsyncParsableCommand {
 
     func run() async throws {
         let (accounts, enabled) = try await cluster.withClient { client in
-            (try await client.accounts(), try await Self.enabledTopics(client))
+            (try await NodeAccount.all(from: client), try await Self.enabledTopics(client))
         }
         // In steps: as one expression this takes the compiler half a minute.
         var topics: [String: Line] = [:]

@@ -25,7 +25,7 @@ struct RestoreTarget {
     private static let patience: Duration = .seconds(3600)
 
     init(_ client: KafkaClient, replicationFactor: Int16?) async throws {
-        let (view, accounts) = (try await client.cluster(topics: nil), try await client.accounts())
+        let (view, accounts) = (try await client.cluster(topics: nil), try await NodeAccount.all(from: client))
         guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
         var level = 0
         if let node = accounts.first?.node {
@@ -140,7 +140,9 @@ struct RestoreTarget {
             }
             guard failure.isRetriable else { throw failure }
             // The client has retried for its whole timeout, so this is no passing error.
-            let trouble = try await client.accounts().flatMap(\.account.archives).first { $0.topic == topic && $0.trouble != nil }?.trouble
+            let trouble = try await NodeAccount.all(from: client).flatMap(\.account.archives).first {
+                $0.topic == topic && $0.trouble != nil
+            }?.trouble
             guard trouble == nil, ContinuousClock.now < end else {
                 throw ArchiveProblem("\(trouble ?? "\(failure)"). The nodes keep trying: remove the cause, and run the command again")
             }

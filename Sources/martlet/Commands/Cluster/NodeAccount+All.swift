@@ -2,16 +2,16 @@ import ArgumentParser
 import ClusterTools
 import KafkaClient
 
-extension KafkaClient {
+extension NodeAccount {
     /// Each node's report on itself. Prints a note for each node that is left out.
-    func accounts() async throws -> [(node: Int32, account: NodeAccount)] {
+    static func all(from client: KafkaClient) async throws -> [(node: Int32, account: NodeAccount)] {
         var accounts: [(node: Int32, account: NodeAccount)] = []
-        let view = try await wholeCluster()
+        let view = try await client.wholeCluster()
         try view.requireDirectListener()
         for broker in view.brokers {
             let account: NodeAccount
             do throws(KafkaClientError) {
-                account = try await connection(to: .node(broker.id)).account()
+                account = try await client.connection(to: .node(broker.id)).account()
             } catch {
                 Console.note("node \(broker.id) does not respond: \(error)")
                 continue
