@@ -19,6 +19,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} is down or cut off ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletNodesApart
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="nodes_apart"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} cannot forward its clients' requests to another node."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletDiskFull
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="disk_full"}) > 0
         for: 1m
@@ -158,7 +166,7 @@ groups:
       - alert: MartletOtherProblem
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
-            kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|stale_metadata",
+            kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled",

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.computes
 PAGE = (ROOT / "docs/health.md").read_text()
 RULES = ROOT / "docker/alerts.yaml"
 
-CLIENT_SIDE = {"advertised_wrongly", "nodes_apart"}
+CLIENT_SIDE = {"advertised_wrongly"}
 """Kinds that only a command can find. No metric has them."""
 
 

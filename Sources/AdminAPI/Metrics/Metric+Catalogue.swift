@@ -7,6 +7,9 @@ extension Metric {
     static let ready = Metric(.gauge, "martlet_ready", help: "1 while the node is ready for clients, as /ready reports.")
     static let peerUp = Metric(
         .gauge, "martlet_peer_up", "peer", help: "Whether another node of the cluster is reachable (1) or unresponsive (0).")
+    static let forwardingStalled = Metric(
+        .gauge, "martlet_forwarding_stalled", "peer",
+        help: "1 while another node is reachable, but does not respond to the requests that a single-address listener forwards to it.")
     static let certificateExpiry = Metric(
         .gauge, "martlet_certificate_expiry_timestamp_seconds", "file",
         help: "When the certificate in use expires, in seconds since the Unix epoch. The file label names the file that it was read from.")
@@ -25,7 +28,7 @@ extension Metric {
         .gauge, "martlet_metrics_omitted_series",
         help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")
 
-    static let node = [info, ready, peerUp, metadataAge, certificateExpiry, diskFree, recordMemory, recordMemoryMax, omitted]
+    static let node = [info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, recordMemory, recordMemoryMax, omitted]
 
     // MARK: Clients
 

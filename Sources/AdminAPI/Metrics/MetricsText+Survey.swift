@@ -46,6 +46,9 @@ extension MetricsText {
         begin(.peerUp)
         let living = Set(node.nodes.living)
         for peer in image.nodesInOrder where peer.id != node.configuration.id { add(living.contains(peer.id) ? 1 : 0, "\(peer.id)") }
+        begin(.forwardingStalled)
+        let stalled = node.gateway.forwardingPeers.stalled
+        for peer in image.nodesInOrder where peer.id != node.configuration.id { add(stalled.contains(peer.id) ? 1 : 0, "\(peer.id)") }
         begin(.metadataAge)
         add(node.gateway.metadataAge / .seconds(1))
         begin(.certificateExpiry)

@@ -80,6 +80,8 @@ package final class CoreConnections {
     var answersAreFull: Bool { answerBytes > answerBytesMax }
 
     package var connectionCount: Int { all.count }
+    /// Without the channels of entry nodes.
+    package var clientConnectionCount: Int { all.count { !$0.isForwarded } }
 
     /// Registers a connection that was accepted on this core.
     package func open(

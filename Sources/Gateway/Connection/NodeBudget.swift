@@ -76,6 +76,8 @@ package final class NodeBudget: Sendable {
             && used.load(ordering: .relaxed) - excess.load(ordering: .relaxed) < reserveBytes
     }
 
+    func holdsLittle(_ share: ClientShare) -> Bool { share.bytes.load(ordering: .relaxed) < littleBytes }
+
     /// Whether the client alone holds more than half of the budget.
     func isFilled(by share: ClientShare) -> Bool { share.bytes.load(ordering: .relaxed) > bytesMax / 2 }
 

@@ -116,6 +116,7 @@ package final class GatewayCore {
     /// Begins to stop: reads no further requests, responds to long polls, and closes each connection after its last response.
     package func drain() {
         connections.drain(.shutdown)
+        for connection in connections.all { connection.forwarding?.releaseHeldHeartbeat() }
         for shard in coordinators.all { shard.stop() }
         for shard in transactions.all { shard.stop() }
         fetchWaits.endAllLongPolls()

@@ -20,6 +20,7 @@ package final class GatewayShared: Sendable {
     package let peerClient: any PeerClient
     /// Carries forwarded requests and their responses.
     let peers: any PeerLinks
+    package let forwardingPeers = ForwardingPeers()
     /// The node's static settings (Kafka's names), as given at start.
     package let staticConfigs: [String: String]
     package let certificates = NodeCertificates()

@@ -74,7 +74,8 @@ final class ForwardingSession {
     /// another node, but its next connection may land on one.
     private func leaveIfStranded() {
         let presence = forwarder.cluster.presence
-        guard forwarder.cluster.metadata.nodes.keys.contains(where: { !presence.isHere($0) && !presence.gone.contains($0) }) else { return }
+        let isApart = forwarder.cluster.metadata.nodes.keys.contains { !presence.isHere($0) && !presence.gone.contains($0) }
+        guard isApart || !forwarder.shared.forwardingPeers.stalled.isEmpty else { return }
         connection.finish(.server("this node finds no leader for the client's requests, and cannot reach all other nodes"))
     }
 

@@ -43,6 +43,11 @@ extension GatewayShared {
                     remedy: "look for the cause in the logs of this node and of the leader, or reassign the partitions to other nodes"))
         }
         problems += rebalanceProblems(findings.flatMap(\.stalledRebalances))
+        problems += forwardingPeers.stalled.map {
+            .init(
+                .nodesApart, "it cannot forward its clients' requests to node \($0), which does not respond on the forwarding connection",
+                remedy: "check that the network admits three connections between the two nodes' peer addresses, and read both logs")
+        }
         if let (admission, at) = connections.overflow, environment.clock.now - at < Self.overflowReported {
             problems.append(
                 .init(

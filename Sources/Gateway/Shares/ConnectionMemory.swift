@@ -6,7 +6,7 @@ struct ConnectionMemory {
     private let budget: NodeBudget
     private let id: ConnectionID
     /// Whether an entry node has admitted the requests within its own budget. They are charged here too, and so keep this node's own
-    /// clients waiting. They never wait themselves: two nodes with full budgets would wait for each other.
+    /// clients waiting. They wait only on the entry node: see ``ForwardingLink/hasRoom(forSmallClient:)``.
     private let isAdmitted: Bool
     private(set) var share: ClientShare
     /// Bytes of its in-flight requests.

@@ -1,4 +1,5 @@
 import Authorization
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaMessages
@@ -8,6 +9,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import Replication
+import Synchronization
 import Testing
 
 @testable import Gateway
@@ -17,11 +19,12 @@ import Testing
 private final class SingleAddressCluster {
     let cluster: ClusterFixture
 
-    init(mutant: Mutant? = nil, hasACLs: Bool = false) throws {
+    init(mutant: Mutant? = nil, hasACLs: Bool = false, requestMemory: Int? = nil) throws {
         cluster = try ClusterFixture(nodes: 3) { configuration in
             configuration.settings["single.address.listeners"] = "plaintext"
             configuration.settings["group.initial.rebalance.delay.ms"] = "0"
             configuration.mutant = mutant
+            if let requestMemory { configuration.limits.connections.nodeRequestBytesInFlightMax = requestMemory }
             var authorization = Authorizer.Settings()
             authorization.superUsers = [Name("\(Principal.anonymous)")]
             configuration.authorization = hasACLs ? authorization : nil
@@ -199,6 +202,65 @@ extension FetchResponse {
         #expect([entry, leader].allSatisfy { (nodes.cluster.members[$0]?.node.budget.bytesUsed ?? 0) > 5000 })
         #expect(try nodes.connect(to: entry).send(fetch("wide", waitMs: 1000), version: 12).haveRecords == [true])
         #expect(nodes.cluster.members.values.allSatisfy { $0.node.budget.bytesUsed == 0 })
+    }
+
+    /// Each of three entry nodes has an allowance of 200,000 bytes, and a client that holds much memory gets half of it.
+    @Test func batchesWaitOnTheEntryNodeForTheLeadersMemoryAndOtherClientsPassThem() throws {
+        let nodes = try SingleAddressCluster(requestMemory: 1_200_000)
+        let (leader, entry) = try nodes.roles()
+        let large = try nodes.connect(to: entry)
+        let small = try ClusterConnection(to: entry, of: nodes.cluster, from: "192.0.2.1:1")
+        _ = try large.send(latest("wide"), version: 7)
+        let waiting = try (0..<10).map { _ in try large.submit(try produce("wide", bytes: 50_000), version: 11) }
+        let passing = try small.submit(try produce("wide", bytes: 20_000), version: 11)
+        nodes.cluster.run(entry)
+        nodes.cluster.deliver()
+        nodes.cluster.run(leader)
+        let served = try #require(nodes.cluster.members[leader]).node
+        #expect((100_000..<200_000).contains(served.budget.bytesUsed))
+
+        let (passed, offsets) = (try small.receive(passing).offsets, try waiting.flatMap { try large.receive($0).offsets })
+        #expect(passed.allSatisfy { (0...3).contains($0) })
+        #expect(offsets == (0...10 as ClosedRange<Int64>).filter { !passed.contains($0) })
+        let peer = try #require(nodes.cluster.members[entry]).node.gateway.forwardingPeers[NodeID(leader)]
+        let charged = peer.bytesCharged.load(ordering: .relaxed)
+        #expect(charged == 0 && served.budget.bytesUsed == 0)
+        // The only other connection is the one that created the topics.
+        let connections = try #require(nodes.cluster.members[leader]).cores[0].gateway.connections
+        #expect(connections?.clientConnectionCount == (leader == 1 ? 1 : 0))
+    }
+
+    @Test func aDeadForwardingConnectionIsReportedAndItsClientsReconnect() throws {
+        let nodes = try SingleAddressCluster()
+        let gateway = try #require(nodes.cluster.members[1]).node.gateway
+        func problems() -> [HealthProblem.Kind] { gateway.localProblems(gateway.metadata.current, diskRoomBytes: nil).map(\.kind) }
+        let client = try nodes.connect(to: 1)
+        nodes.cluster.brokenLane = .forwarding
+        #expect(try client.send(try produce("narrow", [1]), version: 11).codes == [.notLeaderOrFollower])
+        #expect(client.output.closes == [true])
+
+        // Both verdicts need no client.
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(problems() == [.nodesApart] && gateway.forwardingPeers.stalled == [NodeID(2)])
+        nodes.cluster.brokenLane = nil
+        try nodes.cluster.advance(by: .milliseconds(200))
+        #expect(problems().isEmpty)
+        #expect(try nodes.connect(to: 1).send(try produce("narrow", [1]), version: 11).offsets == [0])
+    }
+
+    @Test func aNodeThatStopsDoesNotWaitForAHeldHeartbeat() throws {
+        let nodes = try SingleAddressCluster()
+        let entry = try nodes.roles(ofGroups: true).entry
+        let client = try nodes.connect(to: entry)
+        let heartbeat = try join(client)
+        _ = try client.send(heartbeat, version: 4)
+        try nodes.cluster.advance(by: .seconds(1))
+        try client.submit(heartbeat, version: 4)
+        nodes.cluster.settle()
+        #expect(!client.hasResponse)
+        try #require(nodes.cluster.members[entry]).cores[0].gateway.drain()
+        nodes.cluster.settle()
+        #expect(client.hasResponse && !client.connection.isOpen)
     }
 
     @Test(arguments: [nil, Mutant.forwardedPrincipalLost])

@@ -24,6 +24,8 @@ final class ClusterFixture {
     private(set) var members: [Int32: Member] = [:]
     /// Frames from and to these nodes are dropped.
     var isolated: Set<Int32> = []
+    /// Frames of this lane are dropped.
+    var brokenLane: PeerFrame.Lane?
     /// The disks of the nodes that were stopped.
     private(set) var disks: [Int32: SimulatedDisk] = [:]
     /// How many empty frames were sent to each node, whether it got them or not.
@@ -96,7 +98,7 @@ final class ClusterFixture {
         let frames = network.take()
         for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
-            members[receiver]?.node.receive(frame, from: NodeID(sender))
+            if frame.lane != brokenLane { members[receiver]?.node.receive(frame, from: NodeID(sender)) }
         }
         return !frames.isEmpty
     }

@@ -18,15 +18,26 @@ final class ForwardingChannel: ChannelEnd {
     /// Kafka's error codes do not tell a rejected request from one with an unknown outcome.
     static let correlationInDoubt: Int32 = 1
 
+    /// A channel may always have this many bytes of requests at the serving node, so that heartbeats, commits and fetches do not wait for
+    /// the batches of other clients.
+    private static let freeBytes = 16 << 10
+
     private let id: UInt64
     private weak var link: ForwardingLink?
     private unowned let connections: CoreConnections
     private var splitter = FrameSplitter()
-    /// Each gets its response frame.
-    private var pending = Deque<(ForwardedReply<ByteBuffer>) -> Void>()
+    private let share: ClientShare
+    /// The requests without a response. `done` gets the response frame.
+    private var pending = Deque<(bytes: Int, done: (ForwardedReply<ByteBuffer>) -> Void)>()
+    /// The frames of the last requests in `pending`, which wait for room on the link.
+    private var unsent = Deque<WireOutput>()
+    private var bytesUnanswered = 0 {
+        didSet { link?.charge(max(bytesUnanswered, Self.freeBytes) - max(oldValue, Self.freeBytes)) }
+    }
 
     init(on link: ForwardingLink, for connection: Connection) {
         (id, self.link, connections) = (link.makeChannelID(), link, connection.coreConnections)
+        share = connection.memory.share
         link.add(self, as: id)
         let client = ForwardedClient(
             remote: connection.remote, listener: connection.listener.rawValue, principalType: connection.principal.type,
@@ -39,7 +50,9 @@ final class ForwardingChannel: ChannelEnd {
 
     var hasPendingRequests: Bool { !pending.isEmpty }
 
-    /// Sends a request over the open channel.
+    var hasUnsentRequests: Bool { !unsent.isEmpty }
+
+    /// Sends a request over the open channel, as soon as the link has room for it.
     /// - Parameter done: called in the order of the requests, unless ``close(isByClient:hasFetched:)`` is called first.
     func send<Message: RequestMessage>(
         _ message: Message, version: Int16, clientID: String?, done: @escaping (ForwardedReply<Message.Response>) -> Void
@@ -51,11 +64,8 @@ final class ForwardingChannel: ChannelEnd {
             connections.environment.log(.warning, "cannot encode \(Message.apiKey) v\(version) to forward it: \(error)")
             return done(ForwardedReply(response: nil, isInDoubt: false))
         }
-        // Joining copies the batches. The leader writes offsets into the bytes that it gets, and a retry needs the originals.
-        guard let frame = encoded.joined() else { violated("a request must be in memory") }
-        link?.send(.data(channel: id, frame))
         let headerBytes = Message.apiKey.responseHeaderVersion(version) >= 1 ? 5 : 4
-        pending.append { [unowned connections] reply in
+        let decode: (ForwardedReply<ByteBuffer>) -> Void = { [unowned connections] reply in
             guard var body = reply.response else { return done(ForwardedReply(response: nil, isInDoubt: reply.isInDoubt)) }
             body.moveReaderIndex(forwardBy: min(headerBytes, body.readableBytes))
             let response: Message.Response
@@ -67,10 +77,26 @@ final class ForwardingChannel: ChannelEnd {
             }
             done(ForwardedReply(response: response, isInDoubt: reply.isInDoubt))
         }
+        pending.append((encoded.count, decode))
+        unsent.append(encoded)
+        if let link, unsent.count == 1, !sendNext(isItsTurn: !link.hasWaitingChannels) { link.awaitRoom(self) }
+    }
+
+    /// - Returns: whether the first unsent request was sent.
+    func sendNext(isItsTurn: Bool) -> Bool {
+        guard let link, let next = unsent.first else { return false }
+        let isFree = bytesUnanswered + next.count <= Self.freeBytes
+        guard isFree || isItsTurn && link.hasRoom(forSmallClient: connections.budget.holdsLittle(share)) else { return false }
+        // Joining copies the batches. The leader writes offsets into the bytes that it gets, and a retry needs the originals.
+        guard let frame = unsent.removeFirst().joined() else { violated("a request must be in memory") }
+        bytesUnanswered += next.count
+        link.send(.data(channel: id, frame))
+        return true
     }
 
     /// Closes the channel, and drops its pending requests.
     func close(isByClient: Bool = false, hasFetched: Bool = false) {
+        (bytesUnanswered, unsent) = (0, [])
         link.take()?.close(id, isByClient: isByClient, hasFetched: hasFetched)
         pending.removeAll()
     }
@@ -82,19 +108,24 @@ final class ForwardingChannel: ChannelEnd {
         while isOpen {
             let step = splitter.next(frameBytesMax: Int(Int32.max))
             if case .needsBytes = step { return }
-            guard case .frame(let frame) = step, let done = pending.popFirst() else {
+            guard case .frame(let frame) = step, pending.count > unsent.count, let request = pending.popFirst() else {
                 connections.environment.log(.warning, "a serving node has sent bytes that are not the response to a forwarded request")
                 link?.close(id)
                 return ended(.broken)
             }
             let correlationID = frame.getInteger(at: frame.readerIndex, as: Int32.self)
-            done(ForwardedReply(response: frame, isInDoubt: correlationID == Self.correlationInDoubt))
+            bytesUnanswered -= request.bytes
+            request.done(ForwardedReply(response: frame, isInDoubt: correlationID == Self.correlationInDoubt))
         }
     }
 
     func ended(_ ending: ChannelEnding) {
+        var inDoubt = if case .neverConnected = ending { 0 } else { pending.count - unsent.count }
+        (bytesUnanswered, unsent) = (0, [])
         link = nil
-        let isInDoubt = if case .neverConnected = ending { false } else { true }
-        while let done = pending.popFirst() { done(ForwardedReply(response: nil, isInDoubt: isInDoubt)) }
+        while let request = pending.popFirst() {
+            request.done(ForwardedReply(response: nil, isInDoubt: inDoubt > 0))
+            inDoubt -= 1
+        }
     }
 }

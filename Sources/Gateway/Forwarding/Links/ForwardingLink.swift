@@ -1,6 +1,8 @@
+import DequeModule
 import Environment
 import NIOCore
 import Replication
+import Synchronization
 
 /// Why a channel has ended at its other end.
 enum ChannelEnding {
@@ -44,12 +46,19 @@ final class ForwardingLink {
     var isDirty = false
     /// This link's part of ``CoreConnections/answerBytes``.
     var bytesCounted = 0
+    let peer: ForwardingPeers.Peer
+    /// How much of the serving node's request memory all cores of this node may use together.
+    var allowance = 0
     private(set) var channels: [UInt64: any ChannelEnd] = [:]
     private var lastChannel: UInt64 = 0
     private unowned let owner: ForwardingLinks
+    /// This link's part of `peer.bytesCharged`.
+    private var bytesCharged = 0
+    /// The channels whose next request waits for room, in the order of their turns.
+    private var waiting: [ForwardingChannel] = []
 
-    init(_ key: Key, id: UInt64, token: UInt64, windowBytes: Int, owner: ForwardingLinks, at now: Instant) {
-        (self.key, self.id, self.token, self.owner, heardAt) = (key, id, token, owner, now)
+    init(_ key: Key, id: UInt64, token: UInt64, windowBytes: Int, peer: ForwardingPeers.Peer, owner: ForwardingLinks, at now: Instant) {
+        (self.key, self.id, self.token, self.peer, self.owner, heardAt) = (key, id, token, peer, owner, now)
         stream = ReliableStream(windowBytes: windowBytes)
     }
 
@@ -73,4 +82,41 @@ final class ForwardingLink {
 
     /// The other end has closed a channel, or the link has broken.
     func end(_ channel: UInt64, _ ending: ChannelEnding) { channels.removeValue(forKey: channel)?.ended(ending) }
+
+    // MARK: - Back-pressure
+
+    var hasWaitingChannels: Bool { !waiting.isEmpty }
+
+    /// Whether another request may be sent. The serving node never delays one, because two nodes with full budgets would wait for each
+    /// other. So requests wait here, where they keep their own clients from sending more.
+    ///
+    /// A link without charged requests may send one, so that it does not depend on other cores. Clients that hold much memory leave half
+    /// of the allowance to the others.
+    func hasRoom(forSmallClient isSmall: Bool) -> Bool {
+        !stream.isFull && (bytesCharged == 0 || peer.bytesCharged.load(ordering: .relaxed) < (isSmall ? allowance : allowance / 2))
+    }
+
+    /// - Parameter bytes: negative to release them.
+    func charge(_ bytes: Int) {
+        guard bytes != 0 else { return }
+        bytesCharged += bytes
+        peer.bytesCharged.wrappingAdd(bytes, ordering: .relaxed)
+        if hasWaitingChannels { owner.flushSoon(self) }
+    }
+
+    func awaitRoom(_ channel: ForwardingChannel) {
+        waiting.append(channel)
+        owner.flushSoon(self)
+    }
+
+    /// Lets the waiting channels send in turns, one request at a time, while there is room.
+    func admitWaiting() {
+        guard hasWaitingChannels else { return }
+        var turns = Deque(waiting)
+        waiting = []
+        while let channel = turns.popFirst() {
+            guard channel.hasUnsentRequests else { continue }
+            if channel.sendNext(isItsTurn: true) { turns.append(channel) } else { waiting.append(channel) }
+        }
+    }
 }

@@ -1,5 +1,7 @@
+import ClusterMetadata
 package import Environment
 package import Replication
+import Synchronization
 
 /// The forwarding links of one core: those that it has opened to serving nodes, and those that entry nodes have opened to it. Confined to
 /// its core.
@@ -31,17 +33,23 @@ package final class ForwardingLinks {
 
     /// Closes the link to a node that has become unresponsive, so that its requests go to the new leaders.
     package func peerLost(_ node: NodeID) {
+        shared.forwardingPeers[node].isStalled.store(false, ordering: .relaxed)
         if let link = links[ForwardingLink.Key(isOutgoing: true, node: node, core: runtime.index)] { drop(link) }
     }
 
     private func open(_ key: ForwardingLink.Key, id: UInt64, token: UInt64) -> ForwardingLink {
         let link = ForwardingLink(
-            key, id: id, token: token, windowBytes: shared.limits.forwarding.windowBytes, owner: self, at: runtime.now)
+            key, id: id, token: token, windowBytes: shared.limits.forwarding.windowBytes, peer: shared.forwardingPeers[key.node],
+            owner: self, at: runtime.now)
+        link.allowance = allowance
         links[key] = link
         if !isTicking { scheduleTick() }
         if key.isOutgoing { greet(link) }
         return link
     }
+
+    /// All entry nodes together may use half of a serving node's request memory, if it has as much as this node.
+    private var allowance: Int { connections.budget.bytesMax / (2 * max(1, shared.metadata.current.nodes.count)) }
 
     private func drop(_ link: ForwardingLink) {
         guard links[link.key] === link else { return }
@@ -74,7 +82,12 @@ package final class ForwardingLinks {
 
     private func outgoingLink(for packet: ForwardingPacket, _ key: ForwardingLink.Key) -> ForwardingLink? {
         guard let link = links[key], link.id == packet.link else { return nil }
-        if link.token == 0 { link.token = packet.token }
+        if link.token == 0 {
+            link.token = packet.token
+            if link.peer.isStalled.exchange(false, ordering: .relaxed) {
+                runtime.environment.log(.info, "node \(key.node) responds on the forwarding connection again")
+            }
+        }
         guard link.token == packet.token else { return nil }
         guard packet.signal == .reset else { return link }
         drop(link)
@@ -109,6 +122,8 @@ package final class ForwardingLinks {
     func flush() {
         guard !dirty.isEmpty else { return }
         for link in dirty {
+            // While it is dirty, the link is not added to the list again.
+            link.admitWaiting()
             link.isDirty = false
             guard links[link.key] === link else { continue }
             connections.answerBytes += link.stream.bytesQueued - link.bytesCounted
@@ -145,13 +160,16 @@ package final class ForwardingLinks {
     }
 
     private func tick() {
+        let allowance = allowance
         for (key, link) in links.sorted(by: { $0.key < $1.key }) {
-            let isUnused = link.channels.isEmpty && link.stream.bytesQueued == 0
-            if key.isOutgoing, isUnused || shared.nodes.isLost(key.node) {
+            link.allowance = allowance
+            let isProbing = link.token == 0 && link.peer.isStalled.load(ordering: .relaxed)
+            if key.isOutgoing, shared.nodes.isLost(key.node) {
+                peerLost(key.node)
+            } else if key.isOutgoing, link.channels.isEmpty, link.stream.bytesQueued == 0, !isProbing {
                 drop(link)
             } else if isSilent(link) {
-                if key.isOutgoing { runtime.environment.log(.warning, "node \(key.node) does not respond on the forwarding connection") }
-                drop(link)
+                if key.isOutgoing { giveUp(link) } else { drop(link) }
             } else if link.token == 0 {
                 greet(link)
             } else {
@@ -162,11 +180,23 @@ package final class ForwardingLinks {
         }
         if links.isEmpty { isTicking = false } else { scheduleTick() }
     }
+
+    /// Closes a silent outgoing link. If a live node has not even accepted it, another link finds out when that node responds again.
+    private func giveUp(_ link: ForwardingLink) {
+        let node = link.key.node
+        if !link.peer.isStalled.load(ordering: .relaxed) {
+            runtime.environment.log(.warning, "node \(node) does not respond on the forwarding connection")
+        }
+        let isStalled = link.token == 0 && shared.nodes.living.contains(node)
+        if isStalled { link.peer.isStalled.store(true, ordering: .relaxed) }
+        drop(link)
+        if isStalled { _ = self.link(to: node) }
+    }
 }
 
 extension GatewayShared {
     /// Passes a packet to the core that has its link. Any thread.
     package func receive(_ packet: ForwardingPacket, from node: NodeID) {
-        inboxes[packet.core % inboxes.count].post { $0.forwardingLinks.receive(packet, from: node) }
+        inboxes[abs(packet.core % inboxes.count)].post { $0.forwardingLinks.receive(packet, from: node) }
     }
 }

@@ -44,6 +44,9 @@ struct ReliableStream {
 
     init(windowBytes: Int) { self.windowBytes = windowBytes }
 
+    /// Whether a further message would wait for acknowledgements.
+    var isFull: Bool { bytesQueued >= windowBytes }
+
     mutating func send(_ message: ForwardingMessage) {
         queue.append(message)
         bytesQueued += message.byteEstimate

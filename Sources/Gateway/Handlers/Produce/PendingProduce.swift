@@ -241,9 +241,9 @@ final class PendingProduce {
         }
     }
 
-    /// Adds the current leader and its address to the response (KIP-951).
+    /// Adds the current leader and its address to the response (KIP-951). Clients of a single-address listener know no leaders.
     private func nameLeader(of group: RaftGroupID, at place: (Int, Int)) {
-        guard request.version >= 10, let leader = handler.shared.leaders.leader(of: group),
+        guard request.version >= 10, !request.connection.isForwarded, let leader = handler.shared.leaders.leader(of: group),
             let endpoint = handler.cluster.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
         else { return }
         response.responses[place.0].partitionResponses[place.1].currentLeader = .with {
