@@ -43,7 +43,6 @@ CONFIG = {
     "sasl.enabled.mechanisms": SCRAM_256,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "allow.everyone.if.no.acl.found": True,
-    "group.initial.rebalance.delay.ms": 0,
 }
 
 
@@ -212,7 +211,7 @@ def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paus
     faults = [outage(first, Node.kill, Node.start), outage(second, cluster.pause, cluster.resume), outage(third, Node.kill, Node.start)]
     with contextlib.ExitStack() as stack:
         for kind, partitions, library, options in PIPELINES:
-            groups.append(stack.enter_context(Group(balancer, library, partitions, commit="batch", **options)))
+            groups.append(stack.enter_context(Group(balancer, library, partitions, **options)))
             loads.append(kind(kind.__name__, balancer.address, groups[-1].topic, partitions))
         workload = stack.enter_context(contextlib.closing(Workload(cluster, seed=1, address=balancer.address, faults=faults)))
         create_topic(cluster, "after-the-topics", 1)
@@ -221,6 +220,8 @@ def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paus
             load.rate = 30
             load.start()
         workload.run(0)
+        for load in loads:
+            load.stopping.set()
         if anomalies := check(workload.history):
             pytest.fail(report(anomalies))
         for group, load in zip(groups, loads):
@@ -232,6 +233,8 @@ def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paus
             group.wait_for("all consumed", lambda: group.all_consumed(ends))  # noqa: B023
             for partition, end in ends.items():
                 assert [offset for at, offset in group.consumed() if at == partition] == list(range(end)), f"{group.name}, partition {partition}"
+            group.members[0].leave()
+            assert group.committed() == ends, group.name
     for node in cluster.nodes:
         node.check_alive()
 
