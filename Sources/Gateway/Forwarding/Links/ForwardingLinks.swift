@@ -184,11 +184,13 @@ package final class ForwardingLinks {
     /// Closes a silent outgoing link. If a live node has not even accepted it, another link finds out when that node responds again.
     private func giveUp(_ link: ForwardingLink) {
         let node = link.key.node
-        if !link.peer.isStalled.load(ordering: .relaxed) {
+        let isStalled = link.token == 0 && shared.nodes.living.contains(node)
+        if !isStalled {
+            // This node may have been paused itself.
+            runtime.environment.log(.info, "the forwarding link to node \(node) was silent for too long, and is closed")
+        } else if !link.peer.isStalled.exchange(true, ordering: .relaxed) {
             runtime.environment.log(.warning, "node \(node) does not respond on the forwarding connection")
         }
-        let isStalled = link.token == 0 && shared.nodes.living.contains(node)
-        if isStalled { link.peer.isStalled.store(true, ordering: .relaxed) }
         drop(link)
         if isStalled { _ = self.link(to: node) }
     }
