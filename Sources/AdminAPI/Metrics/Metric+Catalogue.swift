@@ -28,7 +28,9 @@ extension Metric {
         .gauge, "martlet_metrics_omitted_series",
         help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")
 
-    static let node = [info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, recordMemory, recordMemoryMax, omitted]
+    static let node = [
+        info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, recordMemory, recordMemoryMax, omitted,
+    ]
 
     // MARK: Clients
 

@@ -61,6 +61,7 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
         outcomes[position] = outcome
         guard let code = outcome.map(plan.code), code != .notLeaderOrFollower, code != .notCoordinator else {
             if isInDoubt { doubtful.insert(position) }
+            if let codeInDoubt = plan.codeInDoubt, doubtful.contains(position) { outcomes[position] = plan.failure(position, codeInDoubt) }
             return .missed(isInDoubt: isInDoubt)
         }
         // The retry's error would tell the client that nothing has happened. Report an unknown outcome instead.

@@ -43,6 +43,8 @@ struct PartitionPlans {
                 let isIdempotent = data.records?.buffer.map(Self.isIdempotent) ?? false
                 return (destination(key), isIdempotent ? .always : shared.mutant == .forwardedBatchRepeated ? .inOrder : .ifRejected)
             })
+        // librdkafka takes NOT_LEADER_OR_FOLLOWER for proof that the batch was not written, and resends it even with retries=0.
+        plan.codeInDoubt = .requestTimedOut
         plan.patience = max(PendingProduce.timeoutMin, .milliseconds(Int64(message.timeoutMs)))
         if original.acks == 0 { (plan.outlivesConnection, plan.respond) = (true, { $0.endUnacknowledged(with: $1) }) }
         return plan

@@ -43,6 +43,8 @@ struct RequestPlan<Message: RequestMessage, Outcome> {
     var respond: (Request, Message.Response) -> Void = { $0.respond($1) }
     /// Limits the time for retries below `ForwardingLimits.retryMax`.
     var patience: Duration?
+    /// What the client gets for a part that has missed its leader and may have taken effect; nil: the same as if it has not.
+    var codeInDoubt: ErrorCode?
     /// Whether the request is served even if its client closes the connection without waiting for the response.
     var outlivesConnection = false
 }

@@ -185,7 +185,7 @@ extension FetchResponse {
         nodes.cluster.isolated = [leader]
         try nodes.cluster.stop(leader)
         let response = try client.receive(pending)
-        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .notLeaderOrFollower])
+        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .requestTimedOut])
         #expect(try client.send(latest("wide"), version: 7).topics[0].partitions[0].offset == (mutant == nil ? 1 : 2))
     }
 
