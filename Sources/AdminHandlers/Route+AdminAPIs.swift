@@ -21,7 +21,7 @@ extension Route {
         Route { AlterConfigsHandler(configAlterer: ConfigAlterer($0)) },
         Route { DescribeConfigsHandler(shared: $0.shared, cluster: $0.cluster) },
         Route { IncrementalAlterConfigsHandler(configAlterer: ConfigAlterer($0)) },
-        Route { ListConfigResourcesHandler(cluster: $0.cluster) },
+        Route { ListConfigResourcesHandler(shared: $0.shared, cluster: $0.cluster) },
 
         // Cluster
         Route { AlterPartitionReassignmentsHandler(controllerClient: $0.controllerClient) },

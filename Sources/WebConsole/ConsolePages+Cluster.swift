@@ -40,8 +40,9 @@ extension ConsolePages {
         if report.nodes.contains(where: { $0.problem != nil }) { await guest.viewer.replace(client) }
         var notes: [String] = []
         var disks: [ClusterPage.Disk] = []
-        for node in report.nodes where node.problem == nil {
-            disks += await part("disk usage of node \(node.id) is unavailable", &notes) { try await self.disks(of: node.id) } ?? []
+        let brokers = report.singleAddress == nil ? report.nodes.filter { $0.problem == nil }.map(\.id) : [NodeID.singleAddress.rawValue]
+        for broker in brokers {
+            disks += await part("disk usage of node \(broker) is unavailable", &notes) { try await self.disks(of: broker) } ?? []
         }
         let findings = await guest.viewer.findings(given: report, client)
         let isWell = report.isWell && findings.isEmpty
@@ -55,8 +56,12 @@ extension ConsolePages {
     }
 
     /// Empty if the user lacks Describe on the cluster.
-    private func disks(of node: Int32) async throws -> [ClusterPage.Disk] {
-        try await client.send(DescribeLogDirsRequest.with { $0.topics = nil }, to: .node(node)).results.map { directory in
+    private func disks(of broker: Int32) async throws -> [ClusterPage.Disk] {
+        let directories = try await client.send(DescribeLogDirsRequest.with { $0.topics = nil }, to: .node(broker)).results
+        return directories.filter(\.errorCode.isNone).map { directory in
+            // The broker of a single-address listener has the directories of all nodes, as in `node-2:/var/lib/martlet`.
+            let named = broker == NodeID.singleAddress.rawValue ? Int32(directory.logDir.dropFirst(5).prefix { $0 != ":" }) : nil
+            let node = named ?? broker
             let bytes = directory.topics.reduce(Int64(0)) { $1.partitions.reduce($0) { $0 + $1.partitionSize } }
             return ClusterPage.Disk(node: node, totalBytes: directory.totalBytes, freeBytes: directory.usableBytes, recordBytes: bytes)
         }
@@ -89,6 +94,7 @@ extension ConsolePages {
     func node() async throws -> NodePage {
         let view = try await client.wholeCluster()
         guard let id = try query.index("name"), view.broker(id) != nil else {
+            if view.isSingleAddress { throw ConsoleProblem(.notFound, "the console uses a single-address listener, which hides the nodes") }
             throw ConsoleProblem(.notFound, "the cluster has no node \(try query.text("name"))")
         }
         let leads = view.topics.map { NodePage.Led(topic: $0.name, partitions: $0.partitions.filter { $0.leader == id }.map(\.index)) }

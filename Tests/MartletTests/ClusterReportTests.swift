@@ -57,6 +57,30 @@ struct ClusterReportTests {
         #expect(report.lines.last == "all is well")
     }
 
+    /// A single-address listener whose one partition has these replicas in sync.
+    private func singleAddress(inSync: [Int32]) -> ClusterSurvey {
+        let broker = NodeID.singleAddress.rawValue
+        var survey = view([(broker, [1, 2, 3], inSync)], controller: broker)
+        survey.view.brokers.removeLast()
+        survey.view.brokers[0].id = broker
+        return survey
+    }
+
+    @Test func aSingleAddressIsWellForAUserWhoMayNotDescribeTheCluster() {
+        var survey = singleAddress(inSync: [1, 2, 3])
+        survey.view.reveal(.with { $0.errorCode = .clusterAuthorizationFailed })
+        survey.bootstrapAccounts = [NodeAccount()]
+        let report = ClusterReport(survey)
+        #expect(report.isWell && !report.isComplete && report.lines[0] == "cluster c  controller unknown")
+        #expect(report.nodes.map(\.id) == [1, 2, 3] && report.nodes.allSatisfy { $0.leads == nil && $0.problem == nil })
+    }
+
+    @Test func theBrokerOfASingleAddressDoesNotHideWhatHasNoLeader() {
+        var survey = singleAddress(inSync: [])
+        survey.view.reveal(.with { $0.topics = [.with { $0.partitions = [.with { $0.errorCode = .leaderNotAvailable }] }] })
+        #expect(ClusterReport(survey).problems.map(\.kind) == [.noController, .noLeader])
+    }
+
     @Test func whatIsMissingIsNamed() {
         let report = ClusterReport(view([(-1, [1, 2], [1]), (2, [2, 1], [2]), (2, [3, 2], [2, 3])]))
         #expect(report.withoutLeader.map(\.partition) == [0])

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
@@ -10,6 +11,7 @@ import KafkaProtocol
 struct ListConfigResourcesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
 
+    let shared: GatewayShared
     let cluster: ClusterState
 
     static func admit(_ message: inout ListConfigResourcesRequest, for access: Access) -> Admission<ListConfigResourcesResponse> {
@@ -25,11 +27,12 @@ struct ListConfigResourcesHandler: RequestHandler {
             return request.respond(response)
         }
         let image = cluster.metadata
+        let brokers = shared.isSingleAddress(request.context.listener) ? [NodeID.singleAddress] : image.nodesInOrder.map(\.id)
         for type in Set(types).sorted(by: { $0.rawValue < $1.rawValue }) {
             let names: [String] =
                 switch type {
                 case .topic: image.topicNamesInOrder
-                case .broker, .brokerLogger: image.nodesInOrder.map { "\($0.id)" }
+                case .broker, .brokerLogger: brokers.map { "\($0)" }
                 case .clientMetrics: []
                 case .group: image.groupConfigs.names
                 }

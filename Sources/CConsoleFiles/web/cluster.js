@@ -22,7 +22,7 @@ function nodeCard(node, { disks, report }) {
       node.state === "drained" && badge("warn", "Drained"), node.state === "leaving" && badge("warn", "Leaving"),
       node.state === "unknown" && badge("plain", "State unknown")),
     h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
-    gauge("Partitions led", node.leads, report.partitions, count, false),
+    node.leads !== undefined && gauge("Partitions led", node.leads, report.partitions, count, false),
     gauge("Replicas in sync", node.inSync, node.replicas, count, false),
     disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes, size),
     memory.length > 0 && [

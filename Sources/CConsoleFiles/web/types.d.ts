@@ -25,7 +25,7 @@ interface Place { topic: string; partition: number }
 interface Replicas { leader?: number; replicas: number[]; missing: number[] }
 
 interface ClusterNode {
-  id: number; address: string; rack?: string; isController: boolean; leads: number; replicas: number; inSync: number; problem?: string;
+  id: number; address: string; rack?: string; isController: boolean; leads?: number; replicas: number; inSync: number; problem?: string;
   release?: string; state: string; certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
 }
 interface HealthProblem { severity: string; text: string; remedy: string }

@@ -145,7 +145,12 @@ extension Diagnosis {
             lines.append("cluster \(clusterID ?? "-"), as clients see it from here:")
             lines += TextLayout.table(
                 ["  NODE", "ADDRESS", "RESPONDS", "CERTIFICATE UNTIL"],
-                nodes.map { ["  \($0.id)", $0.address, $0.answersInMs.map { "in \($0) ms" } ?? "no", $0.certificateEndsOn ?? "-"] })
+                nodes.map { node in
+                    // A single address need not lead to every running node. The note says so.
+                    let silence = note == nil || findings.contains { $0.node == node.id } ? "no" : "not asked"
+                    let responds: String = node.answersInMs.map { "in \($0) ms" } ?? silence
+                    return ["  \(node.id)", node.address, responds, node.certificateEndsOn ?? "-"]
+                })
         }
         return lines + TextLayout.problems(findings.map { ($0.what, $0.advice) }, note: note)
     }

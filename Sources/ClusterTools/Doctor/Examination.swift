@@ -37,7 +37,7 @@ package struct Examination: Sendable {
         guard let open = facts.bootstrapServers.first(where: { $0.visit.answer != nil }) else { return facts }
         let client = KafkaClient(bootstrap: [open.address], options: options)
         do throws(KafkaClientError) {
-            let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
+            let view = try await ClusterView.surveyed(by: client)
             facts.view = view
             if view.isSingleAddress {
                 facts.singleAddressVisits = await visitNodes(behind: view.brokers[0].address)
@@ -87,7 +87,7 @@ package struct Examination: Sendable {
     private static let visitsPerNodeMax = 8
 
     /// Visits a single-address listener's address until all running nodes have responded, or a visit fails.
-    private func visitNodes(behind address: BrokerAddress) async -> [Visit] {
+    func visitNodes(behind address: BrokerAddress) async -> [Visit] {
         var visits: [Visit] = []
         var (running, reached): (Set<Int32>, Set<Int32>) = ([], [])
         repeat {

@@ -14,8 +14,8 @@ package struct ClusterReport: Encodable, Equatable {
         var release: String?
         /// The setting `node.state`, or "unknown".
         var state = "unknown"
-        /// Partitions that it leads now.
-        var leads: Int
+        /// Partitions that it leads now; nil behind a single address.
+        var leads: Int?
         /// The number of partitions of which it is the preferred leader.
         var preferred: Int
         var replicas: Int
@@ -48,7 +48,10 @@ package struct ClusterReport: Encodable, Equatable {
     }
 
     var clusterID: String?
+    /// Nil if there is none, or if a single-address listener hides it from this user.
     package var controller: Int32?
+    /// The address of all nodes on a single-address listener; nil on other listeners.
+    package var singleAddress: String?
     package var nodes: [Node]
     var topics: Int
     var partitions: Int
@@ -95,16 +98,21 @@ package struct ClusterReport: Encodable, Equatable {
                 broker.id = node.id.rawValue
                 return broker
             }
-            let hidden = "a single-address listener does not show the controller, the leaders or the racks"
+            singleAddress = "\(view.brokers[0].address)"
+            if view.controller == NodeID.singleAddress.rawValue { controller = nil }
+            let hidden = "a single-address listener does not show the leaders or the racks"
             note = note.map { "\($0); \(hidden)" } ?? hidden
         }
         var nodes = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, Node($0, survey, facts)) })
+        for problem in verdict.problems where view.isSingleAddress && problem.kind == .nodeDown {
+            if let id = problem.node?.rawValue { nodes[id]?.problem = "the other nodes have no contact with it" }
+        }
         var unknown: Set<Int32> = []
         for partition in facts.partitions {
             let place = Partition(
                 topic: partition.topic, partition: partition.index, leader: partition.leader?.rawValue,
                 replicas: partition.replicas.map(\.rawValue), missing: partition.missing.map(\.rawValue))
-            if let leader = place.leader { nodes[leader]?.leads += 1 }
+            if let leader = place.leader { nodes[leader]?.leads? += 1 }
             if let first = place.replicas.first { nodes[first]?.preferred += 1 }
             for replica in place.replicas {
                 if nodes[replica] == nil { unknown.insert(replica) }
@@ -127,8 +135,8 @@ extension ClusterReport.Node {
     /// Without the counts of partitions.
     fileprivate init(_ broker: ClusterView.Broker, _ survey: ClusterSurvey, _ facts: HealthFacts) {
         self.init(
-            id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller, leads: 0,
-            preferred: 0, replicas: 0, inSync: 0)
+            id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller,
+            leads: survey.view.isSingleAddress ? nil : 0, preferred: 0, replicas: 0, inSync: 0)
         guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
         if let reported = survey.states[broker.id] { state = reported }
         let account = survey.account(of: broker.id)
@@ -153,9 +161,8 @@ extension ClusterReport {
 
     /// The text report.
     package var lines: [String] {
-        var lines = [
-            "cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? "none: topics cannot be created or changed now")"
-        ]
+        let absence = problems.contains { $0.kind == .noController } ? "none: topics cannot be created or changed now" : "unknown"
+        var lines = ["cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? absence)"]
         lines += nodeLines
         lines += memoryLines
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
@@ -182,10 +189,12 @@ extension ClusterReport {
         TextLayout.table(
             ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "RELEASE", "STATE", "CERTIFICATE UNTIL", "RESPONDS"],
             nodes.map { node in
-                [
-                    "\(node.id)", node.address, node.rack ?? "-", "\(node.leads)", "\(node.preferred)", "\(node.replicas)",
+                let leads: String = node.leads.map { "\($0)" } ?? "-"
+                let responds: String = node.answersInMs.map { "in \($0) ms" } ?? node.problem.map { "no: \($0)" } ?? "not asked"
+                return [
+                    "\(node.id)", node.address, node.rack ?? "-", leads, "\(node.preferred)", "\(node.replicas)",
                     "\(node.inSync)", node.release ?? "-", node.state, node.certificates.first?.endsOn ?? "-",
-                    node.answersInMs.map { "in \($0) ms" } ?? "no: \(node.problem ?? "not contacted")",
+                    responds,
                 ]
             })
     }

@@ -70,7 +70,10 @@ struct ClusterSurvey {
         let states = self.states
         var facts = HealthFacts(now: now)
         // A node without the listener through which this client came is registered, but is not among the brokers.
-        facts.nodes = Set(nodeIDs).union(states.keys).sorted().map { id in
+        var ids = Set(nodeIDs).union(states.keys)
+        // Behind a single address, a user without Describe on the cluster learns of the nodes only from their replicas.
+        if view.isSingleAddress, ids.isEmpty { ids = Set(view.topics.flatMap { $0.partitions.flatMap(\.replicas) }) }
+        facts.nodes = ids.sorted().map { id in
             HealthFacts.Node(
                 NodeID(id), state: states[id].flatMap { .init(rawValue: $0) } ?? .active, contact: contact(with: id),
                 report: account(of: id).map(NodeReport.init))

@@ -6,7 +6,7 @@ package import KafkaClient
 extension KafkaClient {
     /// Builds the report from one node's metadata and a request to every node.
     package func report() async throws(KafkaClientError) -> ClusterReport {
-        let view = try await retrying { () async throws(KafkaClientError) in try await self.wholeCluster() }
+        let view = try await ClusterView.surveyed(by: self)
         var survey = ClusterSurvey(view: view, now: WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000)))
         for broker in view.brokers where !view.isSingleAddress {
             do throws(KafkaClientError) {
@@ -17,11 +17,11 @@ extension KafkaClient {
         }
         if survey.accounts.isEmpty {
             // No advertised address leads to a known node, so only the bootstrap node can say whether the nodes are running.
-            survey.bootstrapAccounts = [try await connection(to: .any).account()]
+            survey.bootstrapAccounts = [try await connection(to: .any).account()] + (await view.accountsBehindSingleAddress(options))
         }
         survey.legacyStates = await states(of: survey.legacyNodes)
         var report = ClusterReport(survey)
-        let reachable = view.isSingleAddress ? view.controller : report.nodes.first(where: { $0.problem == nil })?.id
+        let reachable = view.isSingleAddress ? view.brokers[0].id : report.nodes.first(where: { $0.problem == nil })?.id
         if let node = reachable { await addFeatureLevels(&report, asking: node) }
         return report
     }

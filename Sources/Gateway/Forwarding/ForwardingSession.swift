@@ -26,6 +26,7 @@ final class ForwardingSession {
     var carriesMembers = false
     /// The connection's latest ConsumerGroupHeartbeat, with the fields that it has omitted.
     var fullHeartbeat: ConsumerGroupHeartbeatRequest?
+    var knownEnds = KnownEnds()
 
     init(_ connection: Connection, forwarder: Forwarder) { (self.connection, self.forwarder) = (connection, forwarder) }
 

@@ -53,6 +53,7 @@ final class LeaderReads {
         let (shared, metadata) = (forwarder.shared, forwarder.cluster.metadata)
         let sync = shared.sync.view
         (records, sources, withRecords) = ([:], [:], [])
+        session.knownEnds.makeRoom(for: partitions.targets.count)
         for (index, target) in partitions.targets.enumerated() where partitions.readableGroup(at: index) != nil {
             let topic = request.version >= 13 ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
             guard let record = topic?.partitions.dropFirst(Int(target.key.partition)).first else { continue }
@@ -77,8 +78,10 @@ final class LeaderReads {
         for index in partitions.targets.indices {
             guard let record = records[index] else { continue }
             let local = partitions.data[index]
-            let mayLag = !partitions.hasRecords(at: index) && (local.highWatermark < partitions.offsets[index] || !mayWait)
-            guard isRemote(index) || !local.errorCode.isNone || mayLag else { continue }
+            if !isRemote(index), local.errorCode.isNone {
+                session.knownEnds.note(local, of: record.group, isFromLeader: false)
+                guard !partitions.hasRecords(at: index), !mayWait || mayLag(at: index, record.group, partitions) else { continue }
+            }
             if let (node, data) = polled[index] {
                 results.append((index, accept(data, at: index, from: node, partitions)))
             } else if let node = forwarder.server(of: .partition(record)), node != forwarder.shared.node {
@@ -102,14 +105,29 @@ final class LeaderReads {
         }
     }
 
+    /// Whether a follower that has returned no records may be behind. If another partition has records, the fetch responds at once, and a
+    /// client that stops at the end of the log would take the follower's end for it.
+    private func mayLag(at index: Int, _ group: RaftGroupID, _ partitions: FetchedPartitions) -> Bool {
+        let (local, offset) = (partitions.data[index], partitions.offsets[index])
+        let end = partitions.isCommittedOnly ? local.lastStableOffset : local.highWatermark
+        return local.highWatermark < offset || end <= offset && !session.knownEnds.isReached(by: local, of: group)
+    }
+
     private func accept(_ data: PartitionData?, at index: Int, from node: NodeID, _ partitions: FetchedPartitions) -> PartitionData {
+        let local = isRemote(index) || !partitions.data[index].errorCode.isNone ? nil : partitions.data[index]
         guard let data, data.errorCode != .notLeaderOrFollower else {
-            if !isRemote(index), partitions.data[index].errorCode.isNone { return partitions.data[index] }
+            if let local { return local }
             sources[index] = .some(nil)
             return partitions.emptyData(at: index, error: .notLeaderOrFollower)
         }
+        let hasRecords = (data.records?.count ?? 0) > 0
+        if data.errorCode.isNone, let record = records[index] {
+            session.knownEnds.note(data, of: record.group, isFromLeader: true)
+            // The follower is up to date, so the fetch waits for its records.
+            if let local, !hasRecords, local.highWatermark == data.highWatermark { return local }
+        }
         sources[index] = node
-        if (data.records?.count ?? 0) > 0 { withRecords.insert(index) } else { withRecords.remove(index) }
+        if hasRecords { withRecords.insert(index) } else { withRecords.remove(index) }
         return data
     }
 
@@ -139,6 +157,19 @@ final class LeaderReads {
         if let timer = timer.take() { forwarder.runtime.cancelTimer(timer) }
         for channel in busy { channel.close() }
         busy = []
+    }
+
+    /// Call before the response. Reports the partitions that are electing a leader as having no new records. A fetch without a wait gets
+    /// their errors, because its client would take an empty response for the end of the log.
+    func hideElections(in partitions: inout FetchedPartitions) {
+        guard message.maxWaitMs > 0 else { return }
+        let (now, timeMax) = (forwarder.runtime.now, forwarder.shared.limits.forwarding.retryMax)
+        for index in leaderless {
+            guard let group = records[index]?.group,
+                let data = session.knownEnds.standIn(for: partitions.data[index], of: group, at: now, timeMax: timeMax)
+            else { continue }
+            partitions.store(data, at: index)
+        }
     }
 
     /// Call after the response.

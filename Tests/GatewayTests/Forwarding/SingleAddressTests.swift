@@ -116,6 +116,8 @@ extension FetchResponse {
             #expect(try client.send(ListGroupsRequest(), version: 4).groups.map(\.groupId) == ["g"])
             let directories = try client.send(DescribeLogDirsRequest.with { $0.topics = nil }, version: 4).results
             #expect(directories.map { $0.logDir.prefix(7) } == ["node-1:", "node-2:", "node-3:"])
+            let resources = try client.send(ListConfigResourcesRequest.with { $0.resourceTypes = [4] }, version: 1).configResources
+            #expect(resources.map(\.resourceName) == ["\(broker)"])
         }
     }
 
@@ -152,6 +154,39 @@ extension FetchResponse {
         nodes.cluster.isolated = []
         let response = try consumer.receive(ahead)
         #expect(response.codes == [.none] && response.haveRecords == [true])
+    }
+
+    /// A client that stops at the end of each partition would otherwise miss records that were committed before it connected.
+    @Test func aFollowerThatIsBehindDoesNotReportItsEndBesideTheRecordsOfAnotherPartition() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, entry) = try nodes.roles()
+        let (producer, consumer) = (try nodes.connect(to: leader), try nodes.connect(to: entry))
+        #expect(try consumer.send(try produce("narrow", [entry - 1]), version: 11).codes == [.none])
+        nodes.cluster.isolated = [entry]
+        #expect(try producer.send(try produce("wide"), version: 11).codes == [.none])
+
+        var both = fetch("wide", waitMs: 10_000)
+        both.topics += fetch("narrow", [entry - 1]).topics
+        let pending = try consumer.submit(both, version: 12)
+        nodes.cluster.settle()
+        #expect(!consumer.hasResponse)
+        nodes.cluster.isolated = []
+        #expect(try consumer.receive(pending).haveRecords == [true, true])
+    }
+
+    @Test func aPartitionWithoutALocalReplicaHasNoNewRecordsWhileItLacksALeaderAndFailsLater() throws {
+        let nodes = try SingleAddressCluster()
+        let (client, both) = (try nodes.connect(to: 1), fetch("narrow", [0, 1], waitMs: 100))
+        #expect(try client.send(try produce("narrow", [0, 1]), version: 11).codes == [.none, .none])
+        #expect(try client.send(both, version: 12).haveRecords == [true, true])
+        try nodes.cluster.stop(2)
+        try nodes.cluster.advance(by: .milliseconds(200))
+
+        let hidden = try client.send(both, version: 12)
+        #expect(hidden.codes == [.none, .none] && hidden.haveRecords == [true, false])
+        #expect(hidden.responses.flatMap(\.partitions).map(\.highWatermark) == [1, 1])
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(try client.send(both, version: 12).codes == [.none, .notLeaderOrFollower])
     }
 
     @Test(arguments: [nil, Mutant.forwardedBatchOvertakes])

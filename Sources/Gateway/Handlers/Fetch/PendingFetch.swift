@@ -266,6 +266,7 @@ final class PendingFetch {
     private func respond() {
         finish()
         defer { leaderReads?.didRespond() }
+        leaderReads?.hideElections(in: &partitions)
         if reader.isSingleAddress { partitions.removeLeaderHints() }
         guard handler.quotas.takeFetched(partitions.data, for: request) else {
             return request.respond(responseBuilder.makeThrottledResponse())

@@ -86,6 +86,8 @@ package struct TopicDescriber {
             let isLed = leader != nil || !presence.lacksMajority(partition.replicas)
             (described.leader, described.error) = isLed ? (NodeID.singleAddress.rawValue, .none) : (-1, .leaderNotAvailable)
             described.epoch = -1
+            // This is how tools tell that the election has not ended.
+            if leader == nil, isLed { described.inSync = [] }
             return described
         }
         let isAbsent = leader.map { absent.contains($0.node) } ?? true

@@ -18,6 +18,8 @@ final class SessionConsumer: SimulatedClient {
         var isLost = false
         /// The number of consecutive responses without records although some were available.
         var vainAnswers = 0
+        /// When the first of them arrived.
+        var vainSince: Int64 = 0
     }
 
     private let index: Int
@@ -204,8 +206,11 @@ final class SessionConsumer: SimulatedClient {
         guard asked.hasMore, !world.readOnlyHistory.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
         // Records that exist only in the archive are delayed for as long as the object store takes.
         if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.inspector.localStart }) { return }
+        if positions[asked.number].vainAnswers == 0 { positions[asked.number].vainSince = world.queue.now }
         positions[asked.number].vainAnswers += 1
         guard positions[asked.number].vainAnswers > 20 + 4 * positions.count else { return }
+        // Behind a single address, a partition that is electing a leader has no records for some seconds.
+        if world.profile.hasSingleAddress, world.queue.now - positions[asked.number].vainSince < 10_000_000_000 { return }
         throw failure("the session keeps back what group \(positions[asked.number].place.group) has at \(asked.offset)")
     }
 

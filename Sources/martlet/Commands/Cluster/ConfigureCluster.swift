@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 import NodeConfig
 
@@ -56,6 +57,9 @@ struct ConfigureCluster: AsyncParsableCommand {
                 // Neither the old address nor the new one may lead anywhere from here, so use only the bootstrap address.
                 try await client.alterNodeConfigs(node, changes, at: .any)
                 return try show(changes, of: whose)
+            }
+            if node != nil {
+                try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.requireDirectListener()
             }
             if !changes.isEmpty { try await client.alterNodeConfigs(node, changes, at: node.map { .node($0) } ?? .controller) }
             let lines: [Line]

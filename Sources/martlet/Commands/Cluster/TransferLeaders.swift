@@ -56,6 +56,7 @@ struct TransferLeaders: AsyncParsableCommand {
             var asked: Set<TopicPartition>?
             for selection in topic { asked = (asked ?? []).union(try await selection.places(client)) }
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
+            try view.requireDirectListener()
             guard view.broker(to) != nil else {
                 throw ValidationError("node \(to) is not part of the cluster, or is down: see martlet cluster nodes")
             }
