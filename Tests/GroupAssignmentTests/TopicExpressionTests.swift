@@ -75,6 +75,16 @@ import Testing
         #expect(try TopicExpression("(a?){249}a{249}").matches(name))
     }
 
+    @Test func aSearchEndsAtItsLimit() throws {
+        var random = SeededRandom(seed: 1)
+        let names = (0..<1000).map { _ in String((0..<40).map { _ in random.chance(0.5) ? "a" : "b" }) }
+        let costly = try TopicExpression(".*a.{30}").search(names, stepsMax: 500_000)
+        #expect(!costly.isComplete && (500_000..<550_000).contains(costly.steps))
+        #expect(!costly.matches.isEmpty && names.filter { $0.dropLast(30).last == "a" }.starts(with: costly.matches))
+        let ordinary = try TopicExpression(".*ab").search(names, stepsMax: 100_000)
+        #expect(ordinary.isComplete && ordinary.matches == names.filter { $0.dropLast().last == "a" && $0.last == "b" })
+    }
+
     @Test func resultsStayCorrectWhenTheCacheOverflows() throws {
         // Each of these 12,000 characters leads to a new state, and the cache holds about 4,000.
         var random = SeededRandom(seed: 1)
@@ -137,4 +147,10 @@ import Testing
         }
         #expect(compiled > 0 && rejected > 0)
     }
+}
+
+extension TopicExpression {
+    fileprivate func filter(_ names: [String]) -> [String] { search(names, stepsMax: .max).matches }
+
+    fileprivate func matches(_ name: String) -> Bool { !filter([name]).isEmpty }
 }

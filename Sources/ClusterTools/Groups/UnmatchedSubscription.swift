@@ -19,13 +19,16 @@ package struct UnmatchedSubscription: Encodable, Equatable {
             Dictionary(subscriptions.map { ($0, 1) }, uniquingKeysWith: +).sorted { $0.key < $1.key }
         }
         let topics = counted(group.members.flatMap { $0.topics ?? [] }).filter { !assigned.contains($0.key) }
-        let expressions = counted(group.members.compactMap(\.expression)).filter { matchesNone($0.key, of: assigned) }
+        let all = counted(group.members.compactMap(\.expression))
+        let expressions = all.filter { matchesNone($0.key, of: assigned, stepsMax: TopicExpression.maximumSteps / all.count) }
         return topics.map { Self(topic: $0.key, members: $0.value) } + expressions.map { Self(expression: $0.key, members: $0.value) }
     }
 
-    private static func matchesNone(_ expression: String, of topics: Set<String>) -> Bool {
+    /// False if the steps do not suffice to know.
+    private static func matchesNone(_ expression: String, of topics: Set<String>, stepsMax: Int) -> Bool {
         do throws(TopicExpression.Invalid) {
-            return try TopicExpression(expression).filter(topics).isEmpty
+            let search = try TopicExpression(expression).search(topics, stepsMax: stepsMax)
+            return search.isComplete && search.matches.isEmpty
         } catch {
             // Another server may accept an expression that this release does not.
             return topics.isEmpty

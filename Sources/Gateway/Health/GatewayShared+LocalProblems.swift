@@ -43,6 +43,14 @@ extension GatewayShared {
                     remedy: "look for the cause in the logs of this node and of the leader, or reassign the partitions to other nodes"))
         }
         problems += rebalanceProblems(findings.flatMap(\.stalledRebalances))
+        let costly = findings.flatMap(\.groupsWithCostlyExpressions).map { Name($0) }
+        if let first = costly.min() {
+            let groups = "group \(first.text.prefix(bytesMax: 200))" + (costly.count > 1 ? " and \(costly.count - 1) more" : "")
+            problems.append(
+                .init(
+                    .limitReached, "a regular expression of \(groups) gets no new topics: matching it takes too many steps",
+                    remedy: "subscribe with a simpler expression, or name the topics"))
+        }
         if let (admission, at) = connections.overflow, environment.clock.now - at < Self.overflowReported {
             problems.append(
                 .init(

@@ -11,8 +11,12 @@ package final class NodeHealth: Sendable {
         /// Coordinator shards led here that reject new consumer groups.
         package var fullShards: Int
         package var stalledRebalances: [StalledRebalance]
+        package var groupsWithCostlyExpressions: [String]
 
-        package init(stalledMoves: [String], fullShards: Int, stalledRebalances: [StalledRebalance] = []) {
+        package init(
+            stalledMoves: [String], fullShards: Int, stalledRebalances: [StalledRebalance] = [], groupsWithCostlyExpressions: [String] = []
+        ) {
+            self.groupsWithCostlyExpressions = groupsWithCostlyExpressions
             self.stalledRebalances = stalledRebalances
             self.stalledMoves = stalledMoves
             self.fullShards = fullShards

@@ -24,6 +24,12 @@ struct ExpressionAutomaton {
     /// The step in which each instruction last ran. No instruction runs twice in a step, which is what makes the time linear.
     private var visits: [Int]
     private var stepCount = 0
+    private var lookups = 0
+    /// The instructions that ran, and the words of the states that they led to.
+    private var uncachedWork = 0
+
+    /// In table lookups. The other work takes about four times as long.
+    var work: Int { lookups + 4 * uncachedWork }
 
     init(_ program: ExpressionProgram) {
         self.program = program
@@ -45,6 +51,7 @@ struct ExpressionAutomaton {
     }
 
     private mutating func step(from state: Int32, over character: UInt8) -> Int32 {
+        lookups += 1
         let cell = Int(state) * Self.columns + Int(character)
         if steps[cell] == Self.unknown {
             let next = run(states[Int(state)], over: character)
@@ -58,6 +65,7 @@ struct ExpressionAutomaton {
         let isWord = ASCIISet.word.contains(character)
         var (pending, survivors) = (state.threads, [Int32]())
         while let thread = pending.popLast() {
+            uncachedWork += 1
             guard visits[Int(thread)] != stepCount else { continue }
             visits[Int(thread)] = stepCount
             guard thread < program.instructions.count else {
@@ -86,6 +94,7 @@ struct ExpressionAutomaton {
     }
 
     private mutating func number(of state: State) -> Int32 {
+        uncachedWork += Self.columns + state.threads.count
         if let known = numbers[state] { return known }
         numbers[state] = Int32(states.count)
         states.append(state)

@@ -6,10 +6,21 @@ package struct TopicExpression: Hashable, Sendable {
         package let description: String
     }
 
+    package struct Search: Sendable {
+        /// The names that match, in their order.
+        package var matches: [String] = []
+        /// The work that was done. A character of a name is one step if its state is cached, and else some hundreds or more.
+        package var steps = 0
+        /// False if the limit has ended the search before the last name.
+        package var isComplete = true
+    }
+
     /// The longest text, in bytes.
     package static let maximumLength = 32_768
     /// The most instructions that an expression may compile to. A counted repetition takes a copy of its operand for each count.
     package static let maximumSize = 20_000
+    /// The most steps that the expressions of one group may take together, for all topics.
+    package static let maximumSteps = 100_000_000
 
     package let text: String
     private let program: ExpressionProgram
@@ -22,15 +33,19 @@ package struct TopicExpression: Hashable, Sendable {
         (self.text, program) = (text, try compiler.compile())
     }
 
-    /// The number of instructions. One character of a name takes at most that many steps.
+    /// The number of instructions. At most that many run for one character of a name.
     package var size: Int { program.instructions.count }
 
-    package func matches(_ name: String) -> Bool { !filter([name]).isEmpty }
-
-    /// The names that match, in their order. This is much faster than matching them one by one.
-    package func filter(_ names: some Sequence<String>) -> [String] {
-        var automaton = ExpressionAutomaton(program)
-        return names.filter { automaton.matches($0) }
+    /// Matches the names in their order, and begins no further one after `stepsMax`. This is much faster than matching them one by one.
+    package func search(_ names: some Sequence<String>, stepsMax: Int) -> Search {
+        var (automaton, search) = (ExpressionAutomaton(program), Search())
+        for name in names {
+            search.isComplete = automaton.work < stepsMax
+            guard search.isComplete else { break }
+            if automaton.matches(name) { search.matches.append(name) }
+        }
+        search.steps = automaton.work
+        return search
     }
 
     package static func == (left: Self, right: Self) -> Bool { left.text == right.text }

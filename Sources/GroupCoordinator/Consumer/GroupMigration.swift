@@ -131,11 +131,10 @@ struct GroupMigration {
     /// Makes the group classic if it has only classic members, and all have their targets.
     ///
     /// Kafka does not wait for that. A member that is still at an older epoch would get ILLEGAL_GENERATION for its last commit.
-    /// - Parameter rebalances: false if the members can keep their assignments, because none has left.
+    ///
+    /// The classic group always rebalances, which gives it a group leader. Among Java clients, only the leader notices new partitions.
     /// - Returns: whether the group is classic now.
-    func downgradeIfReady(
-        _ group: LiveConsumerGroup, after causes: [RebalanceCause] = [], rebalances: Bool = true, _ decision: inout GroupDecision
-    ) -> Bool {
+    func downgradeIfReady(_ group: LiveConsumerGroup, after causes: [RebalanceCause] = [], _ decision: inout GroupDecision) -> Bool {
         guard var generation = classicGeneration(of: group) else { return false }
         let cause = RebalanceCause(.protocolChanged, detail: "classic")
         generation.fact.begunAt = decision.wallTime
@@ -143,14 +142,14 @@ struct GroupMigration {
         var assignments: [String: Bytes] = [:]
         for (id, member) in group.members.inOrder {
             assignments[id] = Bytes(group.classicAssignment(of: group.logged(member)).readableBytesView)
-            table.failHeartbeat(of: member, in: group, with: rebalances ? .rebalanceInProgress : .none, &decision)
+            table.failHeartbeat(of: member, in: group, with: .rebalanceInProgress, &decision)
         }
         table.close(group)
         reopenAsClassic(group.name, &decision)
         state.log(.generation(generation), of: group.name, in: &decision)
         state.log(.assignment(generation: generation.number, byMember: assignments, syncMilliseconds: 0), of: group.name, in: &decision)
         // The rebalance is logged too, so that a new coordinator does not take the group for stable (KAFKA-19546).
-        if rebalances { state.log(.membersRemoved([], at: decision.wallTime), of: group.name, in: &decision) }
+        state.log(.membersRemoved([], at: decision.wallTime), of: group.name, in: &decision)
         classic.table.adopt(group.name, cause: causes.first ?? cause, at: decision.now)
         return true
     }
@@ -161,6 +160,8 @@ struct GroupMigration {
         guard logged.index.classicMembers == logged.members.count, logged.isStable, state.catalog.settings.allowsDowngrade else {
             return nil
         }
+        // A classic group would reject the members beyond `group.max.size` when they rejoin, which is fatal to their clients.
+        guard logged.members.count <= Int(state.settings.membersMax) else { return nil }
         let members = logged.members.inOrder.map { id, member in
             MemberImage(
                 id: id, instanceID: member.info.instanceID, clientID: member.info.clientID, clientHost: member.info.clientHost,

@@ -38,6 +38,11 @@ package final class ServerAssignedGroups {
         table.watch.stalled(among: table.live, for: table.state.limits.rebalanceStallMax, at: now)
     }
 
+    /// The groups with a regular expression that gets no new topics, because matching it takes too many steps. In no order.
+    package var groupsWithCostlyExpressions: [String] {
+        table.live.unordered.filter { !$0.planning.overruns.isEmpty }.map(\.name)
+    }
+
     /// Handles the timers that are due, or as many as fit one turn.
     func timePassed(_ decision: inout GroupDecision) {
         for _ in 0..<min(table.state.limits.deadlinesPerTurn, Self.timersPerTurn) {

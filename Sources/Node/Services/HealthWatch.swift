@@ -24,7 +24,8 @@ final class HealthWatch: CoreService {
         let findings = NodeHealth.CoreFindings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
-            stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) })
+            stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) },
+            groupsWithCostlyExpressions: gateway.coordinators.all.flatMap { $0.logic.consumer.groupsWithCostlyExpressions })
         gateway.shared.health.note(findings, ofCore: gateway.runtime.index)
         return nil
     }

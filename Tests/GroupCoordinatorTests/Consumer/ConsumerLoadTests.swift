@@ -21,6 +21,20 @@ struct ConsumerLoadTests {
         #expect([1, 2, 9].map { Self.interval(crowd: 1, reconnects: $0) } == [600, 1200, 2400])
     }
 
+    @Test func librdkafkaIsHeldOnlyWithinTheIntervalThatItWasTold() {
+        var (pace, limits) = (HeartbeatPace(), GroupLimits())
+        // The member has its interval of 300 ms from a node with the default.
+        limits.heartbeatPause = .milliseconds(300)
+        let heartbeats = [(1, false), (1, false), (2000, false), (2000, false), (1, false), (1, true), (1, false)]
+        var holds: [Int64?] = []
+        for (crowd, isReconnected) in heartbeats {
+            pace.noteHeartbeat(of: .timesOut, isReconnected: isReconnected, crowd: crowd, TestCatalog().timing, limits, at: .origin)
+            holds.append(pace.hold(isJoin: false, isAssigning: false, limits)?.milliseconds)
+            _ = pace.tell()
+        }
+        #expect(holds == [nil, 600, 600, 1200, 600, nil, 1200])
+    }
+
     @Test func aLargeGroupDoesNotSlowASmallOneAndStopsCountingWhenItsCoordinatorResigns() {
         var limits = GroupLimits()
         limits.heartbeatRateMax = 20
@@ -110,6 +124,50 @@ struct ConsumerLoadTests {
         (member.topics, member.expression) = ([], "t")
         member.join()
         #expect(member.partitions == [0, 1, 2, 3])
+    }
+
+    // MARK: - Costly expressions
+
+    /// It reaches a new state with almost every character of the names that `createVariedTopics` makes.
+    private static let costlyExpression = "t|.*a.{30}"
+
+    private func createVariedTopics(in coordinator: TestCoordinator) {
+        coordinator.logic.consumer.planner.matchingStepsMax = 50_000
+        var random = SeededRandom(seed: 1)
+        for _ in 0..<100 { coordinator.metadata.create(String((0..<40).map { _ in random.chance(0.5) ? "a" : "b" }), partitions: 1) }
+    }
+
+    @Test func aCostlyExpressionIsRejectedAndTheOtherMembersGoOn() {
+        let coordinator = TestCoordinator.withTopic()
+        createVariedTopics(in: coordinator)
+        let members = ["costly", "plain"].map { TestConsumer(coordinator, $0) }
+        for (member, expression) in zip(members, [Self.costlyExpression, ".*t"]) {
+            (member.topics, member.expression) = ([], expression)
+            member.join()
+        }
+        coordinator.runJobs()
+        coordinator.advance(.seconds(1))
+        #expect(members[0].send().value?.errorCode == .invalidRegularExpression)
+        coordinator.runJobs()
+        coordinator.advance(.seconds(1))
+        members[1].send()
+        #expect(members[1].partitions == [0, 1, 2, 3] && coordinator.consumerGroup?.members.count == 1)
+        #expect(coordinator.logic.consumer.groupsWithCostlyExpressions.isEmpty)
+    }
+
+    @Test func anExpressionThatBecomesCostlyKeepsItsTopicsAndIsReported() {
+        let coordinator = TestCoordinator.withTopic()
+        let member = TestConsumer(coordinator, "a")
+        (member.topics, member.expression) = ([], Self.costlyExpression)
+        member.join()
+        createVariedTopics(in: coordinator)
+        member.send()
+        coordinator.runJobs()
+        #expect(member.send().value?.errorCode == ErrorCode.none && member.epoch == 2 && member.assignedTopics == ["t"])
+        #expect(coordinator.logic.consumer.groupsWithCostlyExpressions == ["g"])
+        coordinator.metadata.change { $0.topics = $0.topics.filter { $0.key == "t" } }
+        member.send()
+        #expect(coordinator.logic.consumer.groupsWithCostlyExpressions.isEmpty)
     }
 
     // MARK: - Stalled rebalances

@@ -170,13 +170,14 @@ struct GroupMigrationTests {
         #expect(coordinator.state("g") == "PreparingRebalance" && classic.beat() == .rebalanceInProgress)
     }
 
-    @Test(arguments: [["t"], ["t", "u"]]) func aClassicSuccessorOfTheLastStaticConsumerGetsAValidGeneration(topics: [String]) {
+    @Test(arguments: [["t"], ["t", "u"]]) func aClassicSuccessorOfTheLastStaticConsumerBecomesTheGroupLeader(topics: [String]) {
         coordinator.stableConsumers("a", isStatic: true)[0].send { $0.serverAssignor = "uniform" }
         let successor = TestMember(coordinator, instance: "i-a")
         successor.subscribe(to: topics)
         successor.enter(successor.join())
         #expect(successor.sync().value?.errorCode == ErrorCode.none)
-        #expect(coordinator.state("g") == (topics == ["t"] ? "Stable" : "PreparingRebalance"))
+        #expect(successor.beat() == .rebalanceInProgress)
+        #expect(successor.join().value?.leader == successor.id)
     }
 
     @Test func aStaticConsumerReplacesItsClassicPredecessorAtOnce() {
@@ -190,6 +191,18 @@ struct GroupMigrationTests {
         let (a, classic) = mixed()
         a.leave()
         #expect(classic.beat() == .rebalanceInProgress && classic.rejoin() == [0, 1, 2, 3] && coordinator.consumerGroup?.isStable == true)
+    }
+
+    @Test func aGroupThatIsTooLargeForTheClassicProtocolStaysAConsumerGroup() {
+        let a = coordinator.stableConsumers("a")[0]
+        coordinator.logic.settings.membersMax = 1
+        let members = [TestMember(coordinator, connection: 1), TestMember(coordinator, client: "d", connection: 2)]
+        for member in members { member.rejoin() }
+        a.leave()
+        for _ in 0..<2 { for member in members { member.rejoin() } }
+        #expect(coordinator.consumerGroup?.isStable == true && members.allSatisfy { $0.beat() == ErrorCode.none })
+        members[0].leave()
+        #expect(coordinator.state("g") == "PreparingRebalance")
     }
 
     @Test func anEmptyGroupChangesItsProtocolAndKeepsItsOffsets() {

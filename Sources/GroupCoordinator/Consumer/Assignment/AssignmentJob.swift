@@ -11,6 +11,8 @@ package struct AssignmentJob: Equatable, Sendable {
     let catalog: any GroupCatalog
     /// False while the coordinator is short of memory. The job then assigns only the partitions that the group already has.
     let mayGrow: Bool
+    /// The limit for ``ExpressionMatches``.
+    let matchingStepsMax: Int
 
     package static func == (one: Self, other: Self) -> Bool { one.number == other.number }
 
@@ -30,7 +32,9 @@ package struct AssignmentJob: Equatable, Sendable {
 
     package func run() -> AssignmentResult {
         var result = AssignmentResult(group: group, number: number, epoch: membership.epoch)
-        let matched = resolvePatterns()
+        let matches = ExpressionMatches(of: membership, in: catalog, stepsMax: matchingStepsMax)
+        result.overruns = matches.overruns
+        let matched = describable(among: matches)
         var subscribed: [TopicSubscription: [Name]] = [:]
         for subscription in membership.index.subscriptions.keys {
             subscribed[subscription] = subscription.names + (subscription.pattern.flatMap { matched[$0] } ?? [])
@@ -77,14 +81,10 @@ package struct AssignmentJob: Equatable, Sendable {
     }
 
     /// The topics that each pattern matches and that its principal may describe.
-    private func resolvePatterns() -> [TopicSubscription.Pattern: [Name]] {
-        var matches = NameTable<[String]>()
+    private func describable(among matches: ExpressionMatches) -> [TopicSubscription.Pattern: [Name]] {
         var allowed: [TopicSubscription.Pattern: [Name]] = [:]
-        let allNames = membership.index.expressions.isEmpty ? [] : catalog.topicNames
         for (pattern, member) in firstSubscribers() {
-            let text = pattern.expression.text
-            let matching = matches[text] ?? Self.filter(allNames, by: text)
-            matches[text] = matching
+            let matching = matches.topics[pattern.expression.text] ?? []
             let address = String(member.info.clientHost.dropFirst())
             allowed[pattern] = catalog.describable(matching, by: pattern.principal.text, at: address).map { Name($0) }
         }
@@ -100,15 +100,6 @@ package struct AssignmentJob: Equatable, Sendable {
             if first[pattern].map({ Name(member.id) < Name($0.id) }) ?? true { first[pattern] = member }
         }
         return first
-    }
-
-    private static func filter(_ names: [String], by expression: String) -> [String] {
-        do throws(TopicExpression.Invalid) {
-            return try TopicExpression(expression).filter(names)
-        } catch {
-            // It compiled when the member sent it. A release with stricter rules must still serve the group's other members.
-            return []
-        }
     }
 
     /// The name of a topic that differs from what the current target covers; nil if none does.
@@ -165,6 +156,8 @@ package struct AssignmentResult: Sendable {
     var target: ConsumerChange.Target?
     /// What has changed apart from the members.
     var cause: RebalanceCause?
+    /// By expression.
+    var overruns = NameTable<ExpressionMatches.Overrun>()
 }
 
 extension ConsumerMembership {

@@ -1,5 +1,6 @@
 import Coordination
 package import Environment
+import GroupAssignment
 import KafkaProtocol
 
 /// Where a group's next target assignment stands.
@@ -21,6 +22,8 @@ struct TargetPlanning {
     var notBefore = Instant.origin
     /// Set if there was no memory for further partitions: when to try again.
     var growthRetry: Instant?
+    /// The regular expressions that the last job could not match against all topics.
+    var overruns = NameTable<ExpressionMatches.Overrun>()
     let timer = TimerSlot()
 
     var isRunning: Bool { if case .running = job { true } else { false } }
@@ -38,6 +41,7 @@ package final class TargetPlanner {
     private static let catchUpMax: Duration = .seconds(30)
     private static let growthRetryPause: Duration = .seconds(5)
 
+    var matchingStepsMax = TopicExpression.maximumSteps
     private let state: GroupShardState
     private let table: ConsumerGroupTable
     private var jobs: UInt64 = 0
@@ -101,7 +105,8 @@ package final class TargetPlanner {
         jobs += 1
         if let retry = group.planning.growthRetry, retry <= decision.now { group.planning.growthRetry = nil }
         let job = AssignmentJob(
-            group: group.name, number: jobs, membership: group.logged, catalog: catalog, mayGrow: group.planning.growthRetry == nil)
+            group: group.name, number: jobs, membership: group.logged, catalog: catalog, mayGrow: group.planning.growthRetry == nil,
+            matchingStepsMax: matchingStepsMax)
         if job.isWithin(state.limits.inlineAssignmentMax) { return job.run() }
         group.planning.job = .running(number: jobs, since: decision.now)
         decision.emitImmediately(.assign(job))
@@ -109,6 +114,7 @@ package final class TargetPlanner {
     }
 
     private func install(_ result: AssignmentResult, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
+        group.planning.overruns = result.overruns
         guard var target = result.target else { return }
         guard hasMemory(for: target, in: group) else {
             // The group must still rebalance, so the next job leaves the further partitions out.

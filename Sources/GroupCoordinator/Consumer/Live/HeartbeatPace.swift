@@ -65,7 +65,8 @@ struct HeartbeatPace {
     ///   - isJoin: Java has no interval yet when it joins, so it would be busy for the whole hold.
     ///   - isAssigning: the joining member is about to get a target. Any client can wait a moment for its first assignment.
     func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
-        // The client may know an interval from another coordinator, which was no shorter than this.
+        // The client may know any interval from another coordinator, whose settings can differ. It must first learn the present one.
+        if holding == .timesOut, told == nil, !isJoin { return nil }
         let known = min(told ?? limits.heartbeatPause * 3, interval)
         let hold: Duration =
             switch holding {

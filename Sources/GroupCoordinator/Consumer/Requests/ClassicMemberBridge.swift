@@ -47,7 +47,6 @@ struct ClassicMemberBridge {
             }
             try roster.checkRoom(for: info, id: id, replacing: former.map { group.logged($0) }, in: group.name, from: client)
 
-            let epoch = group.logged.epoch
             let member = roster.enroll(id, as: info, replacing: isNewID ? former : nil, in: group, reason: request.reason, &decision)
             touch(member, in: group, from: client, &decision)
             roster.planner.refresh(group, &decision)
@@ -57,9 +56,6 @@ struct ClassicMemberBridge {
             var response = JoinGroupResponse()
             (response.generationId, response.memberId) = (group.logged(member).progress.epoch, id)
             (response.protocolType, response.protocolName) = (request.protocolType, protocols.first?.name)
-            // A static successor that changes nothing disturbs nobody, even if it replaces the last member of the consumer protocol.
-            let isQuiet = isNewID && former != nil && group.logged.epoch == epoch
-            if isQuiet { _ = roster.migration.downgradeIfReady(group, rebalances: false, &decision) }
             return response
         } catch {
             return .failed(error.code, member: "")

@@ -117,6 +117,13 @@ package final class ConsumerHeartbeats {
             throw MemberRefusal(.fencedMemberEpoch, "The member epoch is not the current one. Give up all partitions and join again.")
         }
         let info = contents.applied(to: logged.info, from: client)
+        if let pattern = info.subscription.pattern, group.planning.overruns[pattern.expression.text] == .rejected {
+            let cause = RebalanceCause(.memberLeft, of: logged, reason: "the coordinator rejected its regular expression as too costly")
+            roster.remove([(member, cause)], from: group, &decision)
+            throw MemberRefusal(
+                .invalidRegularExpression,
+                "SubscribedTopicRegex takes too many steps to match against the cluster's topics. Simplify it, or name the topics.")
+        }
         guard info != logged.info else { return (group, member) }
         try roster.checkRoom(for: info, id: member.id, replacing: logged, in: group.name, from: client)
         return (group, roster.enroll(member.id, as: info, in: group, &decision))
