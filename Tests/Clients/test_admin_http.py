@@ -206,6 +206,13 @@ def test_the_other_nodes_are_seen_to_go_and_come(new_cluster):
         assert time.monotonic() < end + DEADLINE, Metrics(first).text
         time.sleep(0.1)
 
+    # Partitions with two replicas lose their leaders with one node. A load balancer must keep the other nodes.
+    first.martlet("topics", "create", "pairs", "--partitions", "6", "--replication-factor", "2")
+    cluster.wait_whole()
+    victim.kill()
+    until("the node is not ready", lambda: "have no leader" in ask(first, "/ready")[1])
+    assert ask(first, "/ready?partial") == (200, "ready\n")
+
 
 def lag_seconds(node: Node, group: str) -> dict[int, float]:
     told = Metrics(node).values("martlet_group_lag_seconds", group=group)

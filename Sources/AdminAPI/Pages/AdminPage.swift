@@ -20,6 +20,7 @@ enum AdminPage: String {
         /console/            the web console, for a browser
         /live                200 while the event loops are responsive
         /ready               200 while the node is ready for clients; otherwise 503 with the reason
+        /ready?partial       the same, but Raft groups without a leader do not count
         /metrics             metrics in the Prometheus format
         /status              the cluster as this node sees it
         /debug/groups/NAME   a consumer group as its coordinator sees it

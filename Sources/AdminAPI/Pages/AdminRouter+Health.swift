@@ -33,16 +33,20 @@ extension AdminRouter {
     }
 
     /// 200 if the node is ready for clients, otherwise 503 with the reason.
-    var readiness: AdminResponse {
-        if let obstacle { .text(.serviceUnavailable, "not ready: \(obstacle)") } else { .text(.ok, "ready") }
+    /// - Parameter needsLeaders: false behind a load balancer, which would otherwise lose several nodes to one leaderless partition.
+    func readiness(needsLeaders: Bool) -> AdminResponse {
+        guard let reason = findObstacle(needsLeaders: needsLeaders) else { return .text(.ok, "ready") }
+        return .text(.serviceUnavailable, "not ready: \(reason)")
     }
 
     /// Why the node is not ready for clients; nil if it is ready.
-    var obstacle: String? {
+    var obstacle: String? { findObstacle(needsLeaders: true) }
+
+    private func findObstacle(needsLeaders: Bool) -> String? {
         switch stage {
         case .starting: "this node is looking for its cluster, or loading its data from disk"
         case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
-        case .serving(let node, _): node.obstacle()
+        case .serving(let node, _): node.obstacle(needsLeaders: needsLeaders)
         case .stopping: "this node is stopping"
         }
     }

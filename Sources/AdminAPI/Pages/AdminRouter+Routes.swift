@@ -51,7 +51,7 @@ extension AdminRouter {
         switch page {
         case .overview: reply(.text(.ok, AdminPage.list))
         case .live: checkLife(reply)
-        case .ready: reply(readiness)
+        case .ready: reply(readiness(needsLeaders: request.query != "partial"))
         case .metrics: scrape(reply)
         case .status: showStatus(reply)
         case .group: showGroup(at: request.path, reply)
