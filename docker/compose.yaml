@@ -13,7 +13,7 @@
 #
 # Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.
 # Without TLS: docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up
-# With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml --profile haproxy up
+# With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
 #
 # All variables are optional. Set them in docker/.env, which every command reads. A variable set for one command does not apply to the next.
@@ -21,8 +21,6 @@
 #   MARTLET_BIND                   the address on which ports are published (default: 127.0.0.1; use 0.0.0.0 to accept remote clients)
 #   MARTLET_HOST                   the name or address advertised to clients outside Docker (default: 127.0.0.1)
 #   MARTLET_PORT_1, _2, _3         the published ports, which are also advertised to clients
-#   MARTLET_BALANCER_PORT          HAProxy's published port, which is also advertised to its clients (default: 9092)
-#   MARTLET_PROXIES                the addresses that may send PROXY headers (default: *, which is every container on this network)
 #   PROMETHEUS_PORT, GRAFANA_PORT  default: 9090 and 3000
 
 name: martlet
@@ -41,12 +39,10 @@ x-node: &node
 x-settings: &settings
   MARTLET_PEERS: 1@martlet-1:9094,2@martlet-2:9094,3@martlet-3:9094
   MARTLET_PEER_LISTEN: 0.0.0.0:9094
-  # Clients on the host, clients in containers and clients of HAProxy need different advertised addresses.
-  MARTLET_LISTEN: HOST://0.0.0.0:9093,DOCKER://0.0.0.0:9092,BALANCED://0.0.0.0:9096
+  # Two listeners, because clients on the host and clients in containers need different advertised addresses.
+  MARTLET_LISTEN: HOST://0.0.0.0:9093,DOCKER://0.0.0.0:9092
+  # The listener BALANCED exists only with compose.haproxy.yaml.
   MARTLET_SET_listener_security_protocol_map: HOST:SSL,DOCKER:SSL,BALANCED:SSL
-  MARTLET_SET_single_address_listeners: BALANCED
-  MARTLET_SET_proxy_protocol_listeners: BALANCED
-  MARTLET_SET_proxy_protocol_trusted_addresses: "${MARTLET_PROXIES:-*}"
   MARTLET_TLS_CA: /etc/martlet/tls/ca.pem
   # For commands in the container: docker compose exec martlet-1 martlet cluster status
   MARTLET_BOOTSTRAP: SSL://localhost:9092
@@ -77,7 +73,7 @@ services:
     environment:
       <<: *settings
       MARTLET_SET_node_id: 1
-      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_1:-9093},DOCKER://martlet-1:9092,BALANCED://${MARTLET_HOST:-127.0.0.1}:${MARTLET_BALANCER_PORT:-9092}
+      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_1:-9093},DOCKER://martlet-1:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-1.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-1.key
     ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_1:-9093}:9093"]
@@ -88,7 +84,7 @@ services:
     environment:
       <<: *settings
       MARTLET_SET_node_id: 2
-      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_2:-9103},DOCKER://martlet-2:9092,BALANCED://${MARTLET_HOST:-127.0.0.1}:${MARTLET_BALANCER_PORT:-9092}
+      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_2:-9103},DOCKER://martlet-2:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-2.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-2.key
     ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_2:-9103}:9093"]
@@ -99,21 +95,11 @@ services:
     environment:
       <<: *settings
       MARTLET_SET_node_id: 3
-      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_3:-9113},DOCKER://martlet-3:9092,BALANCED://${MARTLET_HOST:-127.0.0.1}:${MARTLET_BALANCER_PORT:-9092}
+      MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_3:-9113},DOCKER://martlet-3:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-3.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-3.key
     ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_3:-9113}:9093"]
     volumes: ["data-3:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
-
-  haproxy:
-    profiles: [haproxy]
-    image: haproxy:3.2
-    restart: unless-stopped
-    read_only: true
-    cap_drop: [ALL]
-    depends_on: [martlet-1, martlet-2, martlet-3]
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_BALANCER_PORT:-9092}:9092"]
-    volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
 
   prometheus:
     profiles: [observe]

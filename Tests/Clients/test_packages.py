@@ -76,7 +76,7 @@ def assert_documented_files_are_shipped(share: Path) -> None:
     assert {"docker/compose.yaml", "docker/grafana/dashboards/martlet.json"} <= mentioned
     assert [name for name in mentioned if not (shipped / name).is_file()] == []
 
-    compose = (shipped / "docker/compose.yaml").read_text()
+    compose = "".join(file.read_text() for file in (shipped / "docker").glob("compose*.yaml"))
     mounted = [file for source in re.findall(r'"\./([^:"]+):', compose) for file in (ROOT / "docker" / source, *(ROOT / "docker" / source).rglob("*"))]
     assert mounted and [file for file in mounted if not (shipped / file.relative_to(ROOT)).exists()] == []
     # The nodes run the packaged image. Compose still builds the image for certificates, with the shipped directory as its context.

@@ -255,19 +255,27 @@ def test_doctor_names_this_mode_when_an_ordinary_listener_is_behind_one_address(
         balancer.end()
 
 
-def test_the_compose_profile_matches_the_balancers_configuration(tmp_path: pathlib.Path) -> None:
-    compose, configuration = (ROOT / "docker/compose.yaml").read_text(), CONFIGURATION.read_text()
-    service = compose.partition("\n  haproxy:\n")[2].partition("\n\n")[0]
-    assert "profiles: [haproxy]" in service and '"./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"' in service
+def test_only_haproxy_may_send_proxy_headers_in_the_compose_deployment() -> None:
+    base, compose = ((ROOT / "docker" / name).read_text() for name in ("compose.yaml", "compose.haproxy.yaml"))
+    assert "BALANCED://" not in base and "proxy_protocol" not in base
+    assert re.findall(r"trusted_addresses: (\S+)", compose) == re.findall(r"ipv4_address: (\S+)", compose) != []
+
+
+def test_the_compose_file_matches_the_balancers_configuration(tmp_path: pathlib.Path) -> None:
+    base, compose = ((ROOT / "docker" / name).read_text() for name in ("compose.yaml", "compose.haproxy.yaml"))
+    configuration = CONFIGURATION.read_text()
+    assert '"./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"' in compose
     [bound] = re.findall(r"BALANCER_BIND-:(\d+)", configuration)
-    [published] = re.findall(rf'ports: \["\$\{{MARTLET_BIND:-127.0.0.1\}}:(\S+):{bound}"\]', service)
-    assert compose.count(f",BALANCED://${{MARTLET_HOST:-127.0.0.1}}:{published}\n") == 3
-    [listening], [admin] = re.findall(r"BALANCED://0.0.0.0:(\d+)", compose), re.findall(r"MARTLET_ADMIN_LISTEN: 0.0.0.0:(\d+)", compose)
+    [published] = re.findall(rf'ports: \["\$\{{MARTLET_BIND:-127.0.0.1\}}:(\S+):{bound}"\]', compose)
+    advertised = [f"{own},BALANCED://${{MARTLET_HOST:-127.0.0.1}}:{published}" for own in re.findall(r"MARTLET_ADVERTISED: (\S+)", base)]
+    assert re.findall(r"MARTLET_ADVERTISED: (\S+)", compose) == advertised and len(advertised) == 3
+    [own], [admin] = re.findall(r"MARTLET_LISTEN: (\S+)", base), re.findall(r"MARTLET_ADMIN_LISTEN: 0.0.0.0:(\d+)", base)
+    [listening] = re.findall(rf"MARTLET_LISTEN: {own},BALANCED://0.0.0.0:(\d+)", compose)
     servers = re.findall(r'NODE_\d-(\S+)\}" port "\$\{ADMIN_PORT_\d-(\d+)', configuration)
     assert servers == [(f"martlet-{number}:{listening}", admin) for number in (1, 2, 3)]
     for setting in ("single_address_listeners", "proxy_protocol_listeners"):
         assert f"MARTLET_SET_{setting}: BALANCED\n" in compose
-    assert "BALANCED:SSL" in compose and "BALANCED:PLAINTEXT" in (ROOT / "docker/compose.plaintext.yaml").read_text()
+    assert "BALANCED:SSL" in base and "BALANCED:PLAINTEXT" in (ROOT / "docker/compose.plaintext.yaml").read_text()
     # The defaults parse too. The nodes' names are replaced, because HAProxy would look them up.
     (tmp_path / "haproxy.cfg").write_text(re.sub(r"-martlet-\d:", "-127.0.0.1:", configuration))
     subprocess.run([haproxy(), "-c", "-dW", "-f", tmp_path / "haproxy.cfg"], check=True, env={}, timeout=DEADLINE)

@@ -1,4 +1,4 @@
-"""A real HAProxy in front of three nodes, with the configuration that docker/compose.yaml ships."""
+"""A real HAProxy in front of three nodes, with the configuration that docker/compose.haproxy.yaml uses."""
 
 import os
 import pathlib
