@@ -20,15 +20,19 @@ package final class ClientListener: Sendable {
         package var security: (any ConnectionSecurity)?
         /// If set, only these addresses may connect, and each connection must begin with a PROXY protocol header.
         package var trustedProxies: [HostRange]?
+        /// Nil if only the node's connection limits apply.
+        let limit: ConnectionRegistry.ListenerLimit?
 
         package init(
-            name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil, trustedProxies: [HostRange]? = nil
+            name: ListenerName, host: String, port: Int, security: (any ConnectionSecurity)? = nil, trustedProxies: [HostRange]? = nil,
+            connectionsMax: Int? = nil
         ) {
             self.name = name
             self.host = host
             self.port = port
             self.security = security
             self.trustedProxies = trustedProxies
+            limit = connectionsMax.map { ConnectionRegistry.ListenerLimit(name, connectionsMax: $0) }
         }
     }
 

@@ -26,11 +26,11 @@ struct ConnectionAcceptor: Sendable {
             log("its address is not in proxy.protocol.trusted.addresses", about: peer)
             throw Refused()
         }
-        // Until the header names the client, the socket counts only towards the node's limits: all clients share the proxy's address.
+        // Until the header names the client, the socket counts towards no address's limit: all clients share the proxy's address.
         try admit(channel, of: nil)
         var isWaiting = true
         let stopWaiting: () -> Void = {
-            if isWaiting { registry.release(nil) }
+            if isWaiting { registry.release(nil, on: configuration.limit) }
             isWaiting = false
         }
         channel.closeFuture.assumeIsolated().whenComplete { _ in stopWaiting() }
@@ -47,7 +47,7 @@ struct ConnectionAcceptor: Sendable {
     private func serve(_ channel: any Channel, of client: SocketAddress?) throws {
         let address = client?.ipAddress ?? "unknown"
         try admit(channel, of: address)
-        channel.closeFuture.whenComplete { _ in registry.release(address) }
+        channel.closeFuture.whenComplete { _ in registry.release(address, on: configuration.limit) }
         let connections = coreConnections(of: channel)
         func handler(_ principal: Principal) -> ConnectionHandler {
             ConnectionHandler(
@@ -65,7 +65,7 @@ struct ConnectionAcceptor: Sendable {
 
     /// Counts the connection, or throws if it is over a limit.
     private func admit(_ channel: any Channel, of address: String?) throws {
-        let admission = registry.admit(address, filesFull: try OpenFiles.shortage(for: channel))
+        let admission = registry.admit(address, on: configuration.limit, filesFull: try OpenFiles.shortage(for: channel))
         guard admission != .admitted else { return }
         coreConnections(of: channel).note(refused: admission)
         registry.note(rejected: admission, at: environment.clock.now)

@@ -56,7 +56,8 @@ final class NodeListeners: CustomStringConvertible {
         configurations = options.listeners.map { listener in
             ClientListener.Configuration(
                 name: ListenerName(listener.name), host: listener.address.host, port: Int(listener.address.port),
-                security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies)
+                security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies,
+                connectionsMax: listener.connectionsMax)
         }
         watcher = securities.watcher
         needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })

@@ -16,6 +16,7 @@ from harness.logins import PLAIN, SCRAM_512, Login
 from harness.node import binary, free_ports
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
+from harness.wire import TOPIC_ALREADY_EXISTS, Wire
 
 pytestmark = pytest.mark.computes
 
@@ -121,3 +122,37 @@ def test_bitnamis_variables_create_users_and_enforce_acls(tmp_path: pathlib.Path
 def test_a_node_on_which_nobody_can_authenticate_says_so(tmp_path: pathlib.Path) -> None:
     with container(tmp_path, {"KAFKA_LISTENERS": f"SASL_PLAINTEXT://127.0.0.1:{free_ports(1)[0]}"}) as log:
         until("the warning", lambda: "the cluster has no SCRAM user" in log.read_text())
+
+
+def test_a_node_keeps_the_data_that_it_had_before_it_followed_the_variables(tmp_path: pathlib.Path) -> None:
+    (port,) = free_ports(1)
+    with container(tmp_path, {"MARTLET_LISTEN": f"127.0.0.1:{port}"}), Wire("127.0.0.1", port) as wire:
+        assert wire.create_topic("kept") == 0
+    variables = {"KAFKA_LISTENERS": f"PLAINTEXT://127.0.0.1:{port}", "KAFKA_BROKER_ID": "0", "KAFKA_LOG_DIRS": str(tmp_path / "logs")}
+    with container(tmp_path, variables) as log, Wire("127.0.0.1", port) as wire:
+        assert wire.create_topic("kept") == TOPIC_ALREADY_EXISTS
+        assert "logs is not used, because this node's data is in" in log.read_text() and not (tmp_path / "logs").exists()
+
+
+def test_a_listener_keeps_to_its_own_connection_limit(tmp_path: pathlib.Path) -> None:
+    small, other = free_ports(2)
+    variables = {
+        "KAFKA_LISTENERS": f"SMALL://127.0.0.1:{small},PLAINTEXT://127.0.0.1:{other}",
+        "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "SMALL:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+        "KAFKA_LISTENER_NAME_SMALL_MAX_CONNECTIONS": "2",
+    }
+    with container(tmp_path, variables) as log, contextlib.ExitStack() as connections:
+
+        def is_served(port: int) -> bool:
+            """A connection that is served stays open."""
+            try:
+                return bool(connections.enter_context(Wire("127.0.0.1", port)).api_versions())
+            except (OSError, EOFError):
+                return False
+
+        for _ in range(2):
+            until("there is room", lambda: is_served(small))
+        assert not is_served(small) and is_served(other)
+        until("the warning", lambda: "listener SMALL has reached its limit of 2 connections" in log.read_text())
+        connections.close()
+        until("there is room again", lambda: is_served(small))

@@ -78,6 +78,7 @@ final class KafkaImageTests {
         ("KAFKA_CFG_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_PORT=1", "PLAINTEXT 0.0.0.0:9092 here:9092"),
         ("KAFKA_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_ADVERTISED_HOST_NAME=kafka\nKAFKA_PORT=9094", "PLAINTEXT 0.0.0.0:9094 kafka:9094"),
         ("\(kraft)\nMARTLET_LISTEN=0.0.0.0:7", "PLAINTEXT 0.0.0.0:7 127.0.0.1:7"),
+        ("\(kraft)\nMARTLET_ADVERTISED=mine:7", "PLAINTEXT 0.0.0.0:9092 mine:7"),
     ])
     func theAddressesAreThoseOfKafkasImages(variables: String, expected: String) throws {
         #expect(addresses(try options(variables)) == [expected])
@@ -87,6 +88,48 @@ final class KafkaImageTests {
         let read = try options(Self.kraft, "KAFKA_CFG_NUM_PARTITIONS=6", "MARTLET_SET_num_partitions=2", "MARTLET_NODE_ID=3")
         #expect(read.node.settings["num.partitions"] == "2")
         #expect(read.warnings.contains("Martlet's own settings override num.partitions from environment variable KAFKA_CFG_NUM_PARTITIONS"))
+    }
+
+    @Test func variablesDoNotWeakenMartletsOwnListener() throws {
+        let own = "MARTLET_LISTEN=SSL://0.0.0.0:1\nMARTLET_TLS_CERTIFICATE=a\nMARTLET_TLS_CA=b\nMARTLET_SET_ssl_client_auth=required"
+        for variable in [
+            "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=SSL:PLAINTEXT", "KAFKA_LISTENER_NAME_SSL_SSL_CLIENT_AUTH=none",
+            "KAFKA_TLS_SSL_CLIENT_AUTH=none", "KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_LOCATION=c",
+        ] {
+            let found = tls(try options(own, "KAFKA_BROKER_ID=1", variable).listeners[0])
+            #expect(found?.policy.peerCertificate == .required && found?.files.authorities == "b", "\(variable)")
+        }
+    }
+
+    @Test func martletsOwnCertificateKeepsBitnamisDefaultAndSecuresPeers() throws {
+        let own = "MARTLET_TLS_CERTIFICATE=a\nMARTLET_TLS_CA=b"
+        #expect(tls(try options(own, "KAFKA_CFG_LISTENERS=SSL://:1").listeners[0])?.policy.peerCertificate == .required)
+        #expect(try options(own, Self.kraft, Self.three).peerTLS?.policy.peerCertificate == .required)
+    }
+
+    @Test func brokersThatWouldEachBeAClusterAreRejectedUnlessTheyRanThatWay() throws {
+        let zooKeeper = "KAFKA_ZOOKEEPER_CONNECT=zk:2181\nMARTLET_DATA_DIR=\(root)/data"
+        for id in [0, 1] { #expect(try options(zooKeeper, "KAFKA_BROKER_ID=\(id)").node.id == NodeID(Int32(id))) }
+        let second = "\(zooKeeper)\nKAFKA_BROKER_ID=2\nKAFKA_DEFAULT_REPLICATION_FACTOR=3"
+        let error = try #require(throws: ConfigurationError.self) { try self.options(second) }
+        #expect(error.description.contains("broker.id=2 suggests several brokers"))
+        #expect(try options(second, "MARTLET_PEERS=1@localhost:1,2@localhost:2").node.id == NodeID(2))
+        try write("martlet-directory 1\nnode 1\ndirectory ab\n", to: "/data/identity")
+        let upgraded = try options(second)
+        #expect(upgraded.node.id == NodeID(1) && upgraded.node.settings["default.replication.factor"] == nil)
+    }
+
+    @Test func aJaasFileWithASystemPropertyIsRejected() throws {
+        try write("KafkaServer { \(Self.plainModule) user_a=\"${secret}\"; };", to: "/jaas.conf")
+        let file = "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN\nKAFKA_OPTS=-Djava.security.auth.login.config=\(root)/jaas.conf"
+        let error = try #require(throws: ConfigurationError.self) { try self.options(Self.kraft, Self.sasl, file) }
+        #expect(error.description.contains("Java system property"))
+    }
+
+    @Test(arguments: ["/opt/bitnami/kafka/config", "/etc/kafka", "/opt/kafka/config/kraft"])
+    func aMountedFileThatAsksForLoginsIsFollowed(directory: String) throws {
+        try write("listeners=SASL_PLAINTEXT://:9092\n", to: directory + "/server.properties")
+        #expect(try options().listeners.map { $0.login != nil } == [true])
     }
 
     @Test func variablesOfKubernetesAndOfClientsChangeNothing() throws {
@@ -207,6 +250,9 @@ final class KafkaImageTests {
 
     @Test(arguments: [
         ("\(three)\n\(sasl)", "Kafka's nodes use SASL_PLAINTEXT between them (listener IN)"),
+        ("KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:1,3@localhost:3\n\(sasl)", "Kafka's nodes use SASL_PLAINTEXT between them"),
+        ("\(sasl)\nMARTLET_ADVERTISED=mine:7", "a host for all listeners"),
+        ("KAFKA_CLIENT_PASSWORDS_FILE=hush", "cannot be read"),
         ("KAFKA_AUTHORIZER_CLASS_NAME=com.example.Rules", "com.example.Rules is not supported"),
         ("KAFKA_AUTHORISER_CLASS_NAME=x", "did you mean authorizer.class.name?"),
         ("KAFKA_CFG_SSL_CLIENT_AUTHENTICATION=required", "did you mean ssl.client.auth?"),
@@ -248,6 +294,8 @@ final class KafkaImageTests {
             let read = try options(variables, "MARTLET_DATA_DIR=\(root)/data")
             #expect(read.node.id == NodeID(1) && read.warnings.contains { $0.contains("belongs to node 1") })
         }
+        let other = try options(Self.kraft, "MARTLET_SET_node_id=1", "MARTLET_DATA_DIR=\(root)/data")
+        #expect(try other.peerAddresses() == nil)
         #expect(try options(Self.kraft, Self.three, "MARTLET_DATA_DIR=\(root)/data").node.id == NodeID(3))
     }
 

@@ -33,6 +33,18 @@ struct KafkaPropertiesTests {
         #expect(read.listeners.map(\.address.description) == ["0.0.0.0:9092"])
     }
 
+    @Test func aListenerHasItsOwnConnectionLimit() throws {
+        #expect(try options("listener.name.client.max.connections=5").listeners[0].connectionsMax == 5)
+        #expect(try options("max.connections=5").listeners[0].connectionsMax == nil)
+        #expect(throws: ConfigurationError.self) { try options("listener.name.client.max.connections=many") }
+    }
+
+    @Test func localVotersStayPlaintextButSaySo() throws {
+        let read = try options(
+            "controller.quorum.voters=1@localhost:1,2@localhost:2\nlistener.security.protocol.map=CLIENT:SASL_PLAINTEXT")
+        #expect(read.peerTLS == nil && read.warnings.contains { $0.contains("unlike Kafka's listener CLIENT") })
+    }
+
     @Test func logDirsOverridesLogDir() throws { #expect(try options("log.dirs=/b\nlog.dir=/a").dataDirectory == "/b") }
 
     @Test(arguments: ["", "0.0.0.0"])
@@ -56,7 +68,8 @@ struct KafkaPropertiesTests {
     }
 
     @Test func theSettingsOfPlugInsAreNotShown() throws {
-        let read = try options("rsm.config.storage.aws.secret.access.key=hush\nldap.java.naming.security.credentials=hush")
+        let ldap = "ldap.java.naming.security.credentials=hush"
+        let read = try options("rsm.config.storage.aws.secret.access.key=hush\n\(ldap)\nlistener.name.client.\(ldap)")
         #expect(!"\(read.warnings) \(read.given.map(\.shownValue))".contains("hush"))
     }
 }

@@ -45,7 +45,7 @@ extension Metric {
     static let connectionsOpened = Metric(.counter, "martlet_connections_opened_total", help: "Client connections accepted.")
     static let connectionsRefused = Metric(
         .counter, "martlet_connections_refused_total", "reason",
-        help: "Client connections rejected because the connection limit of the node or of the client's address was reached.")
+        help: "Client connections rejected because the connection limit of the node, the listener or the client's address was reached.")
     static let handshakesFailed = Metric(
         .counter, "martlet_tls_handshakes_failed_total",
         help:

@@ -7,7 +7,7 @@ package struct ClientTraffic: Sendable {
     package internal(set) var opened: UInt64 = 0
     /// By ``CloseReason/kind``.
     package internal(set) var closed: [CloseReason.Kind: UInt64] = [:]
-    /// Connections rejected at the node's limit of connections or open files.
+    /// Connections rejected at the limit of the node or a listener, or of open files.
     package internal(set) var refusedByNode: UInt64 = 0
     /// Connections rejected at the limit for their address.
     package internal(set) var refusedByAddress: UInt64 = 0
@@ -27,7 +27,7 @@ extension CoreConnections {
     package func note(refused admission: ConnectionRegistry.Admission) {
         switch admission {
         case .admitted: break
-        case .nodeFull, .filesFull: traffic.refusedByNode += 1
+        case .nodeFull, .listenerFull, .filesFull: traffic.refusedByNode += 1
         case .addressFull: traffic.refusedByAddress += 1
         }
     }

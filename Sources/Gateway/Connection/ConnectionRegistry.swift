@@ -1,12 +1,25 @@
 package import Environment
 import Synchronization
 
-/// Enforces a node's connection limits (`ConnectionLimits.connectionsMax`, `connectionsPerAddressMax`). Any thread.
+/// Enforces a node's connection limits (`ConnectionLimits.connectionsMax`, `connectionsPerAddressMax`) and its listeners'. Any thread.
 package final class ConnectionRegistry: Sendable {
+    /// A listener's own `max.connections`.
+    package struct ListenerLimit: Hashable, Sendable {
+        let name: ListenerName
+        let connectionsMax: Int
+
+        package init(_ name: ListenerName, connectionsMax: Int) {
+            self.name = name
+            self.connectionsMax = connectionsMax
+        }
+    }
+
     package enum Admission: Hashable, Sendable, CustomStringConvertible {
         case admitted
         /// The node has reached its connection limit.
         case nodeFull(Int)
+        /// The listener has reached its connection limit.
+        case listenerFull(ListenerLimit)
         /// The process has used all its file descriptors, except those reserved for the node itself.
         case filesFull(Int)
         /// The client's address has reached its connection limit.
@@ -16,6 +29,7 @@ package final class ConnectionRegistry: Sendable {
             switch self {
             case .admitted: "admitted"
             case .nodeFull(let limit): "the node has reached its limit of \(limit) connections"
+            case .listenerFull(let limit): "listener \(limit.name) has reached its limit of \(limit.connectionsMax) connections"
             case .filesFull(let limit):
                 "the process may open \(limit) files and sockets, and the remaining ones are reserved for the node itself: raise the limit (ulimit -n, LimitNOFILE)"
             case .addressFull(let limit): "the client's address has reached its limit of \(limit) connections"
@@ -39,22 +53,23 @@ package final class ConnectionRegistry: Sendable {
 
     /// Counts a connection from `address`, unless a limit is reached. Release each admitted connection once.
     /// - Parameters:
-    ///   - address: nil until a proxy has named the client. Only the node's limits apply then.
+    ///   - address: nil until a proxy has named the client. Only the limits of the node and the listener apply then.
+    ///   - listener: nil if the listener has no limit of its own.
     ///   - filesFull: the process's limit of open files, if none are left for clients; otherwise nil.
-    package func admit(_ address: String?, filesFull: Int? = nil) -> Admission {
-        counts.withLock { $0.admit(address, filesFull: filesFull) }
+    package func admit(_ address: String?, on listener: ListenerLimit? = nil, filesFull: Int? = nil) -> Admission {
+        counts.withLock { $0.admit(address, on: listener, filesFull: filesFull) }
     }
 
     /// Remembers a rejected connection for the health verdict. A limit for one address is the operator's policy, and does not count.
     package func note(rejected admission: Admission, at now: Instant) {
         switch admission {
         case .admitted, .addressFull: break
-        case .nodeFull, .filesFull: lastOverflow.withLock { $0 = (admission, now) }
+        case .nodeFull, .listenerFull, .filesFull: lastOverflow.withLock { $0 = (admission, now) }
         }
     }
 
-    /// The last connection that was rejected because the node was full.
+    /// The last connection that was rejected because the node or a listener was full.
     var overflow: (admission: Admission, at: Instant)? { lastOverflow.withLock { $0 } }
 
-    package func release(_ address: String?) { counts.withLock { $0.release(address) } }
+    package func release(_ address: String?, on listener: ListenerLimit? = nil) { counts.withLock { $0.release(address, on: listener) } }
 }

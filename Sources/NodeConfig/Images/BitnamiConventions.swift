@@ -33,14 +33,17 @@ enum BitnamiConventions {
         func mounted(_ name: String, as key: String) -> Setting? {
             find("certs/\(name)", in: image).map { Setting(key: key, value: $0, source: .file($0)) }
         }
-        for name in try settings.listeners().clients {
+        for name in try settings.listeners().clients where settings.own[clientAuth] == nil {
             settings.suggest(settings.variables.take("KAFKA_TLS_\(name)_CLIENT_AUTH", as: ListenerSettings.key(clientAuth, of: name)))
         }
         settings.suggest(settings.variables.take("KAFKA_TLS_CLIENT_AUTH", as: clientAuth))
         let certificate = mounted("kafka.keystore.\(ending)", as: keyStore)
         // Files for the other images often have a stray KAFKA_CFG_ variable.
         let isBitnamis = settings.variables.isForBitnami && !settings.variables.namesKeyStoreAsApache
-        guard settings.own[OwnKey.tlsCertificate.rawValue] == nil, isBitnamis || (certificate != nil && image.isPresent) else { return }
+        guard isBitnamis || (certificate != nil && image.isPresent) else { return }
+        // A listener that has both its address and its certificate from Martlet's own settings is not Bitnami's.
+        let hasImagesCertificate = settings.own[OwnKey.tlsCertificate.rawValue] == nil && (certificate ?? settings[keyStore]) != nil
+        guard hasImagesCertificate || settings.own[OwnKey.listen.rawValue] == nil else { return }
         if ending == "pem", settings[keyStore] == nil { settings.suggest(mounted("kafka.keystore.key", as: OwnKey.tlsKey.rawValue)) }
         settings.suggest(certificate)
         settings.suggest(settings.variables.take("KAFKA_TLS_TRUSTSTORE_FILE", as: trustStore))

@@ -8,6 +8,8 @@ struct ImageSettings {
     var variables: KafkaVariables
     /// The SCRAM users to create in a new cluster.
     var firstUsers: [(name: String, password: String)] = []
+    /// Set if this broker is evidently one of several, which would each form a cluster of their own.
+    private(set) var missingPeers: ConfigurationError?
     /// Martlet's own settings, by canonical key.
     let own: [String: Setting]
     private var derived: [String: Setting] = [:]
@@ -20,13 +22,15 @@ struct ImageSettings {
         self.image = image
         variables = try KafkaVariables(environment)
         // Apache appends the variables to its mounted file. Bitnami's mounted file replaces them.
-        let apache = try Self.mounted("/mnt/shared/config/server.properties", in: image)
-        let bitnami = try Self.mounted("/bitnami/kafka/config/server.properties", in: image)
+        let apache = try Self.mounted(Self.baseFiles + (variables.describesBroker ? [] : Self.scriptFiles), in: image)
+        let bitnami = try Self.mounted(["/bitnami/kafka/config/server.properties"], in: image)
         describesBroker = variables.describesBroker || !apache.isEmpty || !bitnami.isEmpty
         derived = try SettingReader([bitnami, variables.settings, apache]).settings
         try fitOwnListeners()
+        fitOwnSecurity()
         if describesBroker {
             deriveListeners()
+            try fitOwnAdvertised()
             try derivePeers()
             try deriveTLS()
             try BitnamiConventions.deriveUsers(&self)
@@ -70,29 +74,67 @@ struct ImageSettings {
 
     func listeners() throws(ConfigurationError) -> DeclaredListeners { try DeclaredListeners(own.merging(derived) { own, _ in own }) }
 
-    private static func mounted(_ path: String, in image: ContainerImage) throws(ConfigurationError) -> [Setting] {
-        guard image.isPresent, let found = image.find([path]) else { return [] }
+    /// The files to which the images add their variables.
+    private static let baseFiles = ["/mnt/shared/config/server.properties", "/opt/bitnami/kafka/config/server.properties"]
+    /// The files that people mount in place of variables, and often pass to Kafka's start script themselves.
+    private static let scriptFiles = ["/etc/kafka/docker", "/etc/kafka/kraft", "/etc/kafka", "/opt/kafka/config/kraft", "/opt/kafka/config"]
+        .map { $0 + "/server.properties" }
+
+    /// The settings of the first of these files that exists.
+    private static func mounted(_ paths: [String], in image: ContainerImage) throws(ConfigurationError) -> [Setting] {
+        guard image.isPresent, let found = image.find(paths) else { return [] }
         return try ConfigFile.read(found)
     }
 
-    // MARK: Addresses
+    // MARK: Martlet's own settings
+
+    private mutating func override(_ key: String, leaving value: String? = nil) {
+        guard let setting = derived[key] else { return }
+        overridden.append(setting)
+        derived[key] = value.map { setting.with(setting.key, $0) }
+    }
+
+    /// Overrides the entries of a list that are not to be kept.
+    private mutating func filter(_ key: String, keeping isKept: (String) -> Bool) {
+        let entries = ConfigKind.list(derived[key]?.value ?? "").filter { !$0.isEmpty }
+        let kept = entries.filter { entry in isKept(entry.uppercased().filter { !$0.isWhitespace }) }
+        if kept.count < entries.count { override(key, leaving: kept.isEmpty ? nil : kept.joined(separator: ",")) }
+    }
+
+    /// Martlet's own TLS or SASL setting for all listeners also overrides a variable for one listener.
+    private mutating func fitOwnSecurity() {
+        for key in derived.keys.sorted() {
+            guard let general = ListenerSettings.split(key)?.key, own[general] != nil else { continue }
+            if ListenerSettings.ofTLS.contains(general) || ListenerSettings.ofLogin.contains(general) { override(key) }
+        }
+    }
 
     /// If Martlet's own settings name the listeners, what the variables say about other listeners no longer applies.
     private mutating func fitOwnListeners() throws(ConfigurationError) {
         guard own[OwnKey.listen.rawValue] != nil, !derived.isEmpty else { return }
         let names = try listeners().clients
-        for (key, setting) in derived where ListenerSettings.isOwn(key) {
-            guard !names.contains(where: { key.hasPrefix(ListenerSettings.key("", of: $0)) }) else { continue }
-            overridden.append(setting)
-            derived[key] = nil
+        for key in derived.keys.sorted() where ListenerSettings.isOwn(key) {
+            if !names.contains(where: { key.hasPrefix(ListenerSettings.key("", of: $0)) }) { override(key) }
         }
-        guard let advertised = derived[OwnKey.advertised.rawValue] else { return }
-        let entries = ConfigKind.list(advertised.value).filter { !$0.isEmpty }
-        let fitting = entries.filter { entry in names.contains { entry.uppercased().hasPrefix("\($0)://") } }
-        guard fitting.count < entries.count else { return }
-        overridden.append(advertised)
-        derived[OwnKey.advertised.rawValue] = fitting.isEmpty ? nil : advertised.with(advertised.key, fitting.joined(separator: ","))
+        filter(OwnKey.advertised.rawValue) { entry in names.contains { entry.hasPrefix("\($0)://") } }
+        // A listener that is named after a secure protocol must not lose its TLS or SASL.
+        let secure = names.filter(["SSL", "SASL_PLAINTEXT", "SASL_SSL"].contains)
+        filter(BrokerConfigs.listenerSecurityProtocolMap.name) { entry in
+            !secure.contains { entry.hasPrefix("\($0):") && entry != "\($0):\($0)" && entry != "\($0):SASL_SSL" }
+        }
     }
+
+    /// Martlet's own `advertised` may be for the default listener, and fit none of the variables'. It replaces them if they protect nothing.
+    private mutating func fitOwnAdvertised() throws(ConfigurationError) {
+        guard own[OwnKey.listen.rawValue] == nil, let advertised = own[OwnKey.advertised.rawValue] else { return }
+        let (declared, entries) = (try listeners(), try ListenAddress.list(advertised, portNeeded: false))
+        guard entries.count == 1, declared.clients.allSatisfy({ declared.securityProtocol(of: $0) == "PLAINTEXT" }) else { return }
+        let isAmbiguous = entries[0].name == nil && entries[0].address.port != 0 && declared.clients.count > 1
+        let namesDefault = entries[0].name == NodeDefaults.listenerName && !declared.clients.contains(NodeDefaults.listenerName)
+        if isAmbiguous || namesDefault { override(OwnKey.listen.rawValue) }
+    }
+
+    // MARK: Addresses
 
     /// Without `listeners`, Apache and Confluent listen on all addresses at the advertised ports. Bitnami keeps Kafka's default.
     private mutating func deriveListeners() {
@@ -112,7 +154,10 @@ struct ImageSettings {
             let voters = ConfigKind.list(initial.value).map { $0.replacing(#/:[\w-]{22}$/#, with: "") }
             suggest(initial.with(KafkaQuorum.voters, voters.joined(separator: ",")))
         }
-        guard let voters = self[OwnKey.peers.rawValue] else { return try checkIsAlone() }
+        guard let voters = self[OwnKey.peers.rawValue] else {
+            missingPeers = objectionToRunningAlone
+            return
+        }
         // A container's name may not resolve yet when it starts, so bind where the controller would.
         let peers = try PeerList(voters).peers
         guard own[OwnKey.peers.rawValue] == nil, peers.count > 1, !peers.allSatisfy(\.address.host.isLoopbackHost),
@@ -121,17 +166,20 @@ struct ImageSettings {
         suggest(voters.with(OwnKey.peerListen.rawValue, address.description))
     }
 
-    /// Brokers that found each other through ZooKeeper would each form a cluster of their own.
-    private func checkIsAlone() throws(ConfigurationError) {
-        guard let zooKeeper = derived["zookeeper.connect"] else { return }
+    /// Brokers that found each other through ZooKeeper or a dynamic quorum do not name each other. A single one has the id 0 or 1, or none,
+    /// and keeps one replica.
+    private var objectionToRunningAlone: ConfigurationError? {
+        guard let finder = derived["zookeeper.connect"] ?? derived["controller.quorum.bootstrap.servers"] else { return nil }
         let keys = [
-            BrokerConfigs.defaultReplicationFactor.name, "offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+            BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, "min.insync.replicas", "offsets.topic.replication.factor",
+            "transaction.state.log.replication.factor",
         ]
-        guard let factor = keys.compactMap({ self[$0] }).first(where: { (Int($0.value) ?? 1) > 1 }) else { return }
-        throw ConfigurationError(
-            zooKeeper,
-            "\(factor.key)=\(factor.value) needs several nodes, and Martlet does not find them through ZooKeeper: "
-                + "list them in MARTLET_PEERS, for instance 1@kafka1:9094,2@kafka2:9094,3@kafka3:9094")
+        guard let sign = keys.compactMap({ self[$0] }).first(where: { (Int($0.value) ?? 1) > 1 }) else { return nil }
+        return ConfigurationError(
+            finder,
+            "\(sign.key)=\(sign.value) suggests several brokers, but Martlet does not find them through \(finder.key), and each would be a cluster "
+                + "of its own: on every broker, list them in MARTLET_PEERS, for instance 1@kafka1:9094,2@kafka2:9094,3@kafka3:9094; "
+                + "if this is the only broker, remove \(finder.key)")
     }
 
     /// Kafka has no admin port, so a listener may have taken its default number.
@@ -189,8 +237,10 @@ struct ImageSettings {
     /// Gives each SASL listener the login modules of the JAAS file, unless it has its own.
     private mutating func deriveJaas() throws(ConfigurationError) {
         let listeners = try listeners()
+        // OAUTHBEARER works without a module, so a node that 0.2.0 ran from a server.properties must not begin to depend on the file.
+        let mechanisms = describesBroker ? ["PLAIN", "OAUTHBEARER"] : ["PLAIN"]
         let needs = listeners.clients.flatMap { name in
-            ["PLAIN", "OAUTHBEARER"].filter(listeners.mechanisms(of: name).contains).map { (listener: name, mechanism: $0.lowercased()) }
+            mechanisms.filter(listeners.mechanisms(of: name).contains).map { (listener: name, mechanism: $0.lowercased()) }
         }.filter { self[ListenerSettings.key("\($0.mechanism).sasl.jaas.config", of: $0.listener)] == nil }
         guard !needs.isEmpty else { return }
         let named = variables.take("KAFKA_OPTS")?.value.matches(of: #/-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/#)
@@ -201,7 +251,7 @@ struct ImageSettings {
         let file = try JaasFile(path)
         for (listener, mechanism) in needs {
             let key = ListenerSettings.key("\(mechanism).sasl.jaas.config", of: listener)
-            suggest(file.module(for: mechanism, of: listener).map { Setting(key: key, value: $0, source: .file(path)) })
+            suggest(try file.module(for: mechanism, of: listener).map { Setting(key: key, value: $0, source: .file(path)) })
         }
     }
 }

@@ -152,7 +152,8 @@ struct KafkaVariables {
             do throws(FileProblem) {
                 rest[plain] = try TextFile.read(file.value)
             } catch {
-                throw ConfigurationError(file, "\(file.value) cannot be read: \(error)")
+                // The variable may hold a password itself by mistake, so the message leaves out its value.
+                throw ConfigurationError(file, "the file that it names cannot be read: \(error)")
             }
         }
     }

@@ -108,9 +108,11 @@ enum JaasText {
 
 /// The JAAS file of Kafka's `-Djava.security.auth.login.config`.
 struct JaasFile {
+    private let path: String
     private let sections: [String: [String]]
 
     init(_ path: String) throws(ConfigurationError) {
+        self.path = path
         do {
             sections = try JaasText.sections(try TextFile.read(path))
         } catch let problem as JaasText.Problem {
@@ -122,8 +124,13 @@ struct JaasFile {
 
     /// The line of Kafka's own login module for a mechanism, from the listener's section or else from `KafkaServer`.
     /// - Parameter mechanism: `plain` or `oauthbearer`.
-    func module(for mechanism: String, of listener: String) -> String? {
+    /// - Throws: if the line has a `${property}`. Java replaces it; taken literally, it would be a password that anybody can guess.
+    func module(for mechanism: String, of listener: String) throws(ConfigurationError) -> String? {
         let lines = sections["\(listener.lowercased()).KafkaServer"] ?? sections["KafkaServer"] ?? []
-        return lines.first { $0.lowercased().hasPrefix("org.apache.kafka.common.security.\(mechanism).\(mechanism)loginmodule") }
+        let line = lines.first { $0.lowercased().hasPrefix("org.apache.kafka.common.security.\(mechanism).\(mechanism)loginmodule") }
+        guard line?.contains(#/\$\{.*\}/#) != true else {
+            throw ConfigurationError("the JAAS file \(path) refers to a Java system property with ${...}: write the value itself")
+        }
+        return line
     }
 }

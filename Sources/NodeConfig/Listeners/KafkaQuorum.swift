@@ -6,7 +6,7 @@ enum KafkaQuorum {
     case asPeers
     /// This node is the only voter, so it opens no port for other nodes.
     case alone
-    /// Kafka's brokers and controllers use plaintext between them, so the nodes do too.
+    /// The nodes use plaintext, because Kafka's brokers and controllers do, or because they did with 0.2.0.
     case plaintext(warning: String)
 
     static let voters = "controller.quorum.voters"
@@ -18,23 +18,33 @@ enum KafkaQuorum {
         let settings = listeners.settings
         guard let voters = settings[OwnKey.peers.rawValue], voters.key == Self.voters, settings[OwnKey.peerSecurity.rawValue] == nil
         else { return }
-        let hasCertificate = listeners.setting(OwnKey.tlsCertificate.rawValue, of: "PEERS") != nil
-        let worksAsPeers = hasCertificate ? listeners.setting(OwnKey.tlsCA.rawValue, of: "PEERS") != nil : areLocal
+        let certificate = listeners.setting(OwnKey.tlsCertificate.rawValue, of: "PEERS")
+        let canUseTLS = certificate != nil && listeners.setting(OwnKey.tlsCA.rawValue, of: "PEERS") != nil
+        let declared = try DeclaredListeners(settings)
+        let between = declared.controllers.first.map { [$0, declared.interBroker] } ?? []
+        let protected = between.first { declared.securityProtocol(of: $0) != "PLAINTEXT" }
         // A node that 0.2.0 ran with these settings must keep its protocol during a rolling upgrade.
-        if worksAsPeers, !voters.wasIgnoredBefore { return }
+        if !voters.wasIgnoredBefore, canUseTLS || (certificate == nil && areLocal) {
+            guard !canUseTLS, let protected else { return }
+            self = .plaintext(
+                warning: "nodes on this machine use plaintext between them, unlike Kafka's listener \(protected): "
+                    + "every local user has full access unless you set tls.certificate, tls.key and tls.ca")
+            return
+        }
         if peers.peers.map(\.node) == [node], settings[OwnKey.peerListen.rawValue] == nil, settings[OwnKey.peerAdvertised.rawValue] == nil {
             self = .alone
             return
         }
-        let declared = try DeclaredListeners(settings)
-        guard let controller = declared.controllers.first else { return }
-        guard let protected = [controller, declared.interBroker].first(where: { declared.securityProtocol(of: $0) != "PLAINTEXT" }) else {
+        // A key store in Kafka's variables may be meant for clients alone. Martlet's own certificate is for peers too.
+        if let certificate, ListenerSettings.isOwn(certificate.key) || (canUseTLS && !certificate.wasIgnoredBefore) { return }
+        guard !between.isEmpty else { return }
+        guard let protected else {
             self = .plaintext(
-                warning: "nodes use plaintext between them, as Kafka's listeners \(controller) and \(declared.interBroker) do: "
+                warning: "nodes use plaintext between them, as Kafka's listeners \(between.joined(separator: " and ")) do: "
                     + "anyone who reaches the port for peers has full access")
             return
         }
-        guard !worksAsPeers else { return }
+        guard !canUseTLS else { return }
         throw ConfigurationError(
             voters,
             "Kafka's nodes use \(declared.securityProtocol(of: protected)) between them (listener \(protected)), and Martlet's use mutual TLS: "

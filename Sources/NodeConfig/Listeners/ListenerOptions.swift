@@ -27,6 +27,8 @@ package struct ListenerOptions {
     package var tokenKeys: TokenKeyOptions?
     /// The addresses that may send a PROXY protocol header; nil if the listener expects none.
     package var trustedProxies: [HostRange]?
+    /// Nil if only the node's `max.connections` applies.
+    package var connectionsMax: Int?
 
     /// The address to advertise to clients. If none is configured, this is the bind address. The host name replaces a wildcard address.
     ///

@@ -12,10 +12,12 @@ package struct ListenerSettings {
         BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
         BrokerConfigs.sslTruststoreType.name, BrokerConfigs.sslKeystorePassword.name, BrokerConfigs.sslTruststorePassword.name,
     ]
+    /// All settings that have an effect for one listener.
+    static let effective = ofTLS.union(ofLogin).union([BrokerConfigs.maxConnections.name])
     /// Kafka's per-listener settings that have no effect here, and whose absence grants no access.
     private static let idle = Set(
         """
-        max.connection.creation.rate max.connections num.network.threads ssl.allow.dn.changes ssl.allow.san.changes
+        max.connection.creation.rate num.network.threads ssl.allow.dn.changes ssl.allow.san.changes
         ssl.endpoint.identification.algorithm ssl.protocol ssl.secure.random.implementation
         """.split(whereSeparator: \.isWhitespace).map(String.init))
 
@@ -58,12 +60,11 @@ package struct ListenerSettings {
     /// Whether Kafka or Martlet has this per-listener setting.
     /// - Parameter key: without `listener.name.NAME.`.
     static func isKnown(_ key: String) -> Bool {
-        ofTLS.contains(canonical(key)) || ofLogin.contains(key) || idle.contains(key)
-            || KafkaSecuritySettings.name(ofListenerKey: key) != nil
+        effective.contains(canonical(key)) || idle.contains(key) || KafkaSecuritySettings.name(ofListenerKey: key) != nil
     }
 
     /// Splits `listener.name.NAME.KEY` into NAME, in lower case, and KEY.
-    private static func split(_ key: String) -> (listener: String, key: String)? {
+    static func split(_ key: String) -> (listener: String, key: String)? {
         guard key.hasPrefix(ownPrefix) else { return nil }
         let parts = key.dropFirst(ownPrefix.count).split(separator: ".", maxSplits: 1)
         return parts.count == 2 ? (parts[0].lowercased(), String(parts[1])) : nil
@@ -86,12 +87,20 @@ package struct ListenerSettings {
             }
         }
         if let advertised = settings[OwnKey.advertised.rawValue] { try advertise(advertised, &listeners) }
+        for index in listeners.indices { listeners[index].connectionsMax = try connectionsMax(of: listeners[index].name) }
         try checkOwn(listeners)
         if let certificate = settings[OwnKey.tlsCertificate.rawValue], !listeners.contains(where: { $0.security != .plaintext }) {
             warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
         }
         warnings += oldVersionWarnings
         return listeners
+    }
+
+    /// The node's `max.connections` is no default for this: it limits all listeners together.
+    private func connectionsMax(of listener: String) throws(ConfigurationError) -> Int? {
+        let key = BrokerConfigs.maxConnections.name
+        guard settings[Self.key(key, of: listener)] != nil else { return nil }
+        return try value(key, of: listener).flatMap { Int($0.value) }
     }
 
     private func addresses(_ listen: Setting) throws(ConfigurationError) -> [ListenerOptions] {
@@ -181,10 +190,11 @@ package struct ListenerSettings {
             guard exists else { throw missing }
             return true
         }
+        if key == BrokerConfigs.maxConnections.name { return served != nil }
         if Self.idle.contains(key) || KafkaOnly.isOfPlugIn(key) { return false }
         let kafkaName = KafkaSecuritySettings.name(ofListenerKey: key)
         guard Self.ofLogin.contains(key) || kafkaName != nil else {
-            let known = Self.ofTLS.union(Self.ofLogin).sorted()
+            let known = Self.effective.sorted()
             let near = Spelling.suggestion(for: key, among: known)
             let hint = near.isEmpty ? "; the listener settings are \(known.joined(separator: ", "))" : near
             throw ConfigurationError(setting, "\(setting.key) is not a listener setting\(hint)")

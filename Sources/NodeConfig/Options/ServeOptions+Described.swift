@@ -10,7 +10,7 @@ extension ServeOptions {
     package var describedSettings: [String: String] {
         // Only known keys are listed: an unknown one may hold a secret.
         let ofListeners = (listeners.map { $0.name.lowercased() } + ["peers"]).flatMap { listener in
-            ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).map { "\(ListenerSettings.ownPrefix)\(listener).\($0)" }
+            ListenerSettings.effective.map { "\(ListenerSettings.ownPrefix)\(listener).\($0)" }
         }
         let listed = Set(ofListeners + Self.sharedKeys.map(\.rawValue) + ["controller.listener.names"])
         var described: [String: String] = [:]

@@ -31,6 +31,8 @@ extension ServeOptions {
         let own = [flags, variables, file]
         let kafka = try ImageSettings(environment, own: try SettingReader(own).settings, image: image)
         let earlier = try EarlierData(own + kafka.places)
+        // A node that has run alone before keeps doing so.
+        if let error = kafka.missingPeers, !earlier.exists { throw error }
         var options = try ServeOptions(places: earlier.places)
         options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)

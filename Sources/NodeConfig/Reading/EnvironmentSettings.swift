@@ -53,7 +53,7 @@ enum EnvironmentSettings {
         guard name.hasPrefix(start) else { return nil }
         let rest = name.dropFirst(start.count)
         let aliases = [BrokerConfigs.sslKeystoreLocation.name, BrokerConfigs.sslTruststoreLocation.name]
-        let endings = ListenerSettings.ofTLS.union(ListenerSettings.ofLogin).union(aliases).filter { rest.hasSuffix("_" + underscored($0)) }
+        let endings = ListenerSettings.effective.union(aliases).filter { rest.hasSuffix("_" + underscored($0)) }
         guard let key = endings.max(by: { $0.count < $1.count }) else { return nil }
         return "\(ListenerSettings.ownPrefix)\(rest.dropLast(key.count + 1)).\(key)"
     }

@@ -35,7 +35,7 @@ package struct Setting: Hashable {
     /// The value for log messages, with secrets hidden.
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
-        if isSecret || KafkaOnly.isOfPlugIn(key) || key.contains(".confluent.") { return "[hidden]" }
+        if isSecret || KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") { return "[hidden]" }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
     }
 

@@ -28,6 +28,18 @@ import Testing
         #expect(registry.admit("b") == .nodeFull(4))
     }
 
+    @Test func aFullListenerLeavesRoomOnTheOthers() {
+        let registry = ConnectionRegistry(limits)
+        let small = ConnectionRegistry.ListenerLimit(ListenerName("SMALL"), connectionsMax: 1)
+        #expect(registry.admit("a", on: small) == .admitted)
+        #expect(registry.admit("b", on: small) == .listenerFull(small))
+        #expect(registry.admit("a") == .admitted)
+        registry.release("a", on: small)
+        #expect(registry.admit("a") == .admitted)
+        #expect(registry.admit("a", on: small) == .addressFull(2))
+        #expect(registry.admit("b", on: small) == .admitted)
+    }
+
     @Test func otherLimitsCountForWhoComesNext() {
         let registry = ConnectionRegistry(limits)
         #expect(registry.admit("a") == .admitted)
