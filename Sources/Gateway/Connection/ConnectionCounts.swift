@@ -12,7 +12,8 @@ struct ConnectionCounts {
     init(_ limits: ConnectionLimits) { self.limits = limits }
 
     /// Counts a connection from `address`, unless a limit is reached.
-    mutating func admit(_ address: String?, on listener: ConnectionRegistry.ListenerLimit?, filesFull: Int?) -> ConnectionRegistry.Admission {
+    mutating func admit(_ address: String?, on listener: ConnectionRegistry.ListenerLimit?, filesFull: Int?) -> ConnectionRegistry.Admission
+    {
         if let filesFull {
             refusals += 1
             return .filesFull(filesFull)

@@ -77,8 +77,10 @@ struct ImageSettings {
     /// The files to which the images add their variables.
     private static let baseFiles = ["/mnt/shared/config/server.properties", "/opt/bitnami/kafka/config/server.properties"]
     /// The files that people mount in place of variables, and often pass to Kafka's start script themselves.
-    private static let scriptFiles = ["/etc/kafka/docker", "/etc/kafka/kraft", "/etc/kafka", "/opt/kafka/config/kraft", "/opt/kafka/config"]
-        .map { $0 + "/server.properties" }
+    private static let scriptFiles = [
+        "/etc/kafka/docker", "/etc/kafka/kraft", "/etc/kafka", "/opt/kafka/config/kraft", "/opt/kafka/config",
+    ]
+    .map { $0 + "/server.properties" }
 
     /// The settings of the first of these files that exists.
     private static func mounted(_ paths: [String], in image: ContainerImage) throws(ConfigurationError) -> [Setting] {
@@ -124,7 +126,7 @@ struct ImageSettings {
         }
     }
 
-    /// Martlet's own `advertised` may be for the default listener, and fit none of the variables'. It replaces them if they protect nothing.
+    /// If Martlet's own `advertised` fits only the default listener, that listener replaces the variables', unless they use TLS or SASL.
     private mutating func fitOwnAdvertised() throws(ConfigurationError) {
         guard own[OwnKey.listen.rawValue] == nil, let advertised = own[OwnKey.advertised.rawValue] else { return }
         let (declared, entries) = (try listeners(), try ListenAddress.list(advertised, portNeeded: false))
@@ -171,15 +173,16 @@ struct ImageSettings {
     private var objectionToRunningAlone: ConfigurationError? {
         guard let finder = derived["zookeeper.connect"] ?? derived["controller.quorum.bootstrap.servers"] else { return nil }
         let keys = [
-            BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, "min.insync.replicas", "offsets.topic.replication.factor",
+            BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, "min.insync.replicas",
+            "offsets.topic.replication.factor",
             "transaction.state.log.replication.factor",
         ]
         guard let sign = keys.compactMap({ self[$0] }).first(where: { (Int($0.value) ?? 1) > 1 }) else { return nil }
         return ConfigurationError(
             finder,
-            "\(sign.key)=\(sign.value) suggests several brokers, but Martlet does not find them through \(finder.key), and each would be a cluster "
-                + "of its own: on every broker, list them in MARTLET_PEERS, for instance 1@kafka1:9094,2@kafka2:9094,3@kafka3:9094; "
-                + "if this is the only broker, remove \(finder.key)")
+            "\(sign.key)=\(sign.value) suggests several brokers, but Martlet does not find them through \(finder.key), "
+                + "and each would be a cluster of its own: on every broker, list them in MARTLET_PEERS, "
+                + "for instance 1@kafka1:9094,2@kafka2:9094,3@kafka3:9094; if this is the only broker, remove \(finder.key)")
     }
 
     /// Kafka has no admin port, so a listener may have taken its default number.
