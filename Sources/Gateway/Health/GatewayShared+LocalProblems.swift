@@ -48,6 +48,14 @@ extension GatewayShared {
                 .nodesApart, "it cannot forward its clients' requests to node \($0), which does not respond on the forwarding connection",
                 remedy: "check that the network admits three connections between the two nodes' peer addresses, and read both logs")
         }
+        let costly = findings.flatMap(\.groupsWithCostlyExpressions).map { Name($0) }
+        if let first = costly.min() {
+            let groups = "group \(first.text.prefix(bytesMax: 200))" + (costly.count > 1 ? " and \(costly.count - 1) more" : "")
+            problems.append(
+                .init(
+                    .limitReached, "a regular expression of \(groups) gets no new topics: matching it takes too many steps",
+                    remedy: "subscribe with a simpler expression, or name the topics"))
+        }
         if let (admission, at) = connections.overflow, environment.clock.now - at < Self.overflowReported {
             problems.append(
                 .init(
