@@ -98,6 +98,8 @@ final class SimulatedNode {
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {
             node.introduced(other.voter)
+            // After a power loss, the new connection is what ends the old one.
+            if !hasPower { other.alive?.node.disconnected(from: configuration.id) }
             other.alive?.node.introduced(voter)
         }
         var cores: [NodeCore] = []

@@ -9,6 +9,20 @@ import Testing
 
 /// Replicas that are behind their leader. See ``ScriptedCluster`` for the role of the mutants.
 @Suite struct CatchUpTests {
+    /// The former leader cannot open its replica, so it starts no election, and it is back before its silence is noticed.
+    @Test func aSleepingPartitionElectsALeaderAfterAQuickRestartWithoutItsManifest() throws {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: nil)
+        try cluster.createPartition(on: [1, 2, 3])
+        try cluster.run(until: "the followers sleep") { [2, 3].allSatisfy { cluster.replica(on: $0)?.replica.raft.isQuiescent ?? false } }
+        cluster.world.end(0, power: true)
+        let disk = cluster.world.nodes[0].disk
+        try disk.createDirectory("partitions/\(cluster.partition)")
+        try disk.open("partitions/\(cluster.partition)/manifest", .create).truncate(to: 1)
+        cluster.start(1)
+        try #require(cluster.replica(on: 1) == nil)
+        try cluster.run(until: "another replica leads") { cluster.leader(among: [2, 3]) != nil }
+    }
+
     /// The snapshot takes many round trips, and the leader commits several entries during each snapshot.
     @Test(arguments: [nil, Mutant.snapshotOutrun])
     func aMemberCatchesUpWithOneImageWhileTheLeaderKeepsWriting(mutant: Mutant?) throws {
