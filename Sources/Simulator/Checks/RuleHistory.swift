@@ -11,6 +11,8 @@ final class RuleHistory {
     }
 
     private var rules: [Rule] = []
+    /// The nodes with a probe in flight. Behind a single address two guests can reach one node, and responses that overlap have no order.
+    var probedNodes: Set<Int> = []
 
     /// The number of the newest rule; nil: there is none yet.
     var latest: Int? { rules.indices.last }

@@ -41,11 +41,13 @@ final class Guest: SimulatedClient {
         cluster.step(world, mayHangUp: !finishing)
         guard !finishing, !isAsking, let latest = rules.history.latest, let link = cluster.link(to: node, world) else { return }
         let rule = Int.random(in: max(0, latest - 1)...latest, using: &random)
-        isAsking = true
         let node = link.peer?.node ?? node
+        guard rules.history.probedNodes.insert(node).inserted else { return }
+        isAsking = true
         if world.profile.hasSingleAddress, principal != .anonymous { probeForwardedPrincipal(link, world) }
         rules.attempt(rule, link, world) { [unowned self] (counts, world) throws(SimulationFailure) in
             isAsking = false
+            rules.history.probedNodes.remove(node)
             guard let counts else { return }
             if try rules.history.told(rule, counts: counts, by: node) { world.saw(.ruleTakenBack) }
         }
