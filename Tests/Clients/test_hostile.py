@@ -17,6 +17,7 @@ from adapters.confluent import Confluent
 from harness import batches
 from harness.node import NODES, Node
 from harness.records import Record, fresh, noise
+from harness.waiting import until
 from harness.wire import Wire, string
 
 pytestmark = pytest.mark.sleeps(seconds=50)
@@ -374,6 +375,18 @@ def test_a_valid_record_with_acks_0_is_not_answered(node):
         assert w.create_topic(topic) == 0
         w.send(0, 7, Wire.produce_body(topic, 0, batches.batch([b"x"]), acks=0))
         assert w.list_offset(topic, 0, -1) == (0, -1, 1)  # the next answer is the next request's
+
+
+def test_pipelined_records_with_acks_0_are_stored_although_the_client_closes_at_once(node):
+    """Many more requests than a connection may have in flight, so that it is paused when the client closes it."""
+    topic, count = fresh("fired"), 5000
+    body = Wire.produce_body(topic, 0, batches.batch([b"x"]), acks=0)
+    with wire(node) as w:
+        assert w.create_topic(topic) == 0
+        request = w.header(0, 7) + body
+        w.raw((struct.pack(">i", len(request)) + request) * count)
+    with wire(node) as w:
+        until("all records are stored", lambda: w.list_offset(topic, 0, -1) == (0, -1, count))
 
 
 def test_mutated_requests_never_take_the_node_down(node):

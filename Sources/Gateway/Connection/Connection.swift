@@ -39,6 +39,10 @@ package final class Connection {
     /// Set while a connection of a single-address listener is open.
     var forwarding: ForwardingSession?
     var rates = RequestRates()
+    /// Set once the client has sent a request that counts even if it then closes the connection, such as a Produce with acks=0.
+    var servesAfterClose = false
+    /// The client has closed the connection during a pause, and its buffered requests are still being served.
+    private var isDraining = false
 
     let coreConnections: CoreConnections
     /// The queues of ``coreConnections`` that hold this connection.
@@ -125,7 +129,9 @@ package final class Connection {
     /// The client closed the connection, or a network error broke it. `text` describes the error.
     package func closedByPeer(broken text: String? = nil) {
         guard isOpen else { return }
-        ended(text.map { .transport($0) } ?? .peer)
+        guard isPaused, servesAfterClose else { return ended(text.map { .transport($0) } ?? .peer) }
+        (isDraining, output.isWritable) = (true, true)
+        resumeIfRelieved()
     }
 
     /// Called when the socket stops or resumes accepting bytes. See ``ConnectionOutput/write(_:)``.
@@ -205,6 +211,7 @@ extension Connection {
             let frameBytesMax = authentication.login?.frameBytesMax(limits) ?? limits.frameBytesMax
             switch splitter.next(frameBytesMax: frameBytesMax, trustsLength: false) {
             case .needsBytes:
+                if isDraining { return close(.peer) }
                 memory.holdFrame(received: splitter.bytesReceived, of: splitter.bytesBegun)
                 if memory.isFarOverShare { close(.noFrameMemory) } else if !memory.hasRoom { pause() }
                 return

@@ -37,7 +37,10 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
         (self.request, self.plan, self.session) = (request, plan, session)
         outcomes = Array(repeating: nil, count: plan.parts.count)
         open = plan.parts.count
-        if plan.outlivesConnection { session.beginLingering(request) }
+        if plan.outlivesConnection {
+            session.beginLingering(request)
+            request.connection.servesAfterClose = true
+        }
     }
 
     var isWanted: Bool { request.connection.isOpen || plan.outlivesConnection }

@@ -78,6 +78,7 @@ final class PendingProduce {
         let share = request.connection.memory.share
         allowance = handler.allowances.allowance(for: share, expectsLarge: request.connection.produces.expectsLargeBatches)
         request.connection.produces.expectsLargeBatches = false
+        if acks == 0 { request.connection.servesAfterClose = true }
         let granted = allowance.left
         for (topicIndex, topic) in topics.enumerated() { append(topic, at: topicIndex, access) }
         handler.allowances.charge(granted - allowance.left, to: share)
