@@ -39,7 +39,7 @@ package final class Node: Sendable {
     /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
     let standing = Mutex<Void>(())
     private let recovered: Mutex<[RaftGroupID: RecoveredGroup]>
-    private let hadEarlierLife: Bool
+    let hadEarlierLife: Bool
     private let progress = Mutex(Progress())
 
     private struct Progress {

@@ -15,6 +15,7 @@ from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.records import Record
 from test_archive import QUICK, archiving_cluster, archiving_node, figure, until
+from test_restore import commit, committed
 
 pytestmark = pytest.mark.sleeps(seconds=60)
 
@@ -91,6 +92,7 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     shutil.copytree(data, backup)
     node.start()
     produce(node, "orders", 60)
+    commit(node, "readers", "orders", 150)
     node.martlet("archive", "flush")
     node.stop()
     before = objects(endpoint)
@@ -103,6 +105,7 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     until(lambda: "failing" in node.martlet("archive", "status", status=1), "the status shows nothing")
     assert node.martlet("archive", "status", status=1).count("archive.takeover.epoch=1") == 1
     assert "ahead of this cluster" in node.martlet("archive", "flush", "--wait", "1", status=1)
+    assert "a restore cannot add the newer records" in restore(node, endpoint, status=1)
     assert objects(endpoint) == before
 
     node.martlet("cluster", "configure", "archive.takeover.epoch=1")
@@ -113,6 +116,11 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     restore(node, endpoint, "--read-only", "orders", "--as", "now")
     restore(node, endpoint, "--read-only", "orders", "--as", "earlier", "--owner-epoch", "1")
     assert (records_in(node, "now"), records_in(node, "earlier")) == (110, 160)
+    # A mistaken takeover is undone like a mistaken restore.
+    assert "a different topic with that name" in restore(node, endpoint, "--owner-epoch", "1", status=1)
+    Confluent(node.address).delete_topic("orders")
+    assert "recovery point: 20" in restore(node, endpoint, "--owner-epoch", "1")
+    assert (records_in(node, "orders"), committed(node, "readers", "orders")) == (160, 150)
 
 
 def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callable[..., Node]) -> None:

@@ -257,6 +257,8 @@ def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store
     assert values(node, "t") == [b"a", b"b", b"c", b"rehearsed"] and committed(node, "readers", "t") == 1
     said = node.martlet("archive", "status")
     assert "read-only" in said and "healthy" not in said, said
+    until(lambda: "read-only, so new records are not archived: t\n" in node.martlet("cluster", "status"), "the status hides the rehearsal")
+    assert "read-only" not in lost.martlet("cluster", "status")
     Confluent(node.address).delete_topic("t")
     assert node.stop() == 0
     # The owner itself can restore a copy too.

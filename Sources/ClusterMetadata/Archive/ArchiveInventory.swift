@@ -139,9 +139,9 @@ package struct ArchiveInventory: Sendable {
     }
 
     /// The newest recovery point that covers a topic. An earlier owner's point never stands in for a lost one.
-    /// - Parameter excluded: a cluster whose points do not count.
+    /// - Parameter excluded: a cluster whose point as the present owner does not count. Those of its earlier owner epochs do.
     package func point(for topic: ClusterManifest.Topic, excluding excluded: String? = nil) -> TopicPoint {
-        for item in published where item.clusterID != excluded {
+        for item in published where item.clusterID != excluded || item.ownerEpoch != owner?.epoch {
             guard let point = item.point else {
                 // A later owner's point does not cover a topic that has never left its first cluster.
                 if !topic.isRestored, !topic.clusterID.isEmpty, !item.clusterID.isEmpty, item.clusterID != topic.clusterID { continue }

@@ -16,7 +16,7 @@ package struct TopicRestore: Sendable {
 
         package init(target: String) { self.target = target }
 
-        /// The cluster whose recovery points do not count. The target's own point lacks the offsets of a restore that was interrupted.
+        /// The cluster whose current recovery point does not count. The target's own point lacks the offsets of a restore that was interrupted.
         package var excludedCluster: String? { isReadOnly ? nil : target }
     }
 
@@ -48,7 +48,7 @@ package struct TopicRestore: Sendable {
     package let offsets: [RecoveryPoint.GroupOffsets]
     private let options: Options
     /// nil if the latest owner's state is restored.
-    private let ownerEpoch: UInt32?
+    package let ownerEpoch: UInt32?
 
     /// How far the new topic's leader epochs begin above the archived ones. Epochs are part of the objects' names, and the former owner may
     /// elect further leaders.

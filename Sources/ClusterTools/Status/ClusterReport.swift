@@ -65,6 +65,8 @@ package struct ClusterReport: Encodable, Equatable {
     var shardsLacking = 0
     /// The cluster's feature level; nil if unknown.
     package var featureLevel: Int?
+    /// The topics that a rehearsal has restored; nil if none is known.
+    package var readOnlyTopics: [String]?
 
     /// The problems that the health verdict found.
     package var problems: [HealthProblem]
@@ -151,6 +153,8 @@ extension ClusterReport {
     /// The text report lists at most this many partitions of each kind.
     private static let namedMax = 10
 
+    package var usesArchive: Bool { nodes.contains { $0.archive != nil } }
+
     /// The text report.
     package var lines: [String] {
         var lines = [
@@ -163,6 +167,11 @@ extension ClusterReport {
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
             let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
             lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
+        }
+        if let names = readOnlyTopics {
+            let more = names.count > Self.namedMax ? " and \(names.count - Self.namedMax) more" : ""
+            let shown = names.prefix(Self.namedMax).map { $0.plain() }.joined(separator: ", ")
+            lines.append("restored read-only, so new records are not archived: \(shown)\(more)")
         }
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")

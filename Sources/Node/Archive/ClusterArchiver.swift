@@ -14,6 +14,7 @@ final class ClusterArchiver: CoreService {
     /// What the controller of one term has done.
     private struct Leadership {
         let term: Term
+        let since: Instant
         /// The metadata that the manifest is known to match.
         var written: (version: UInt64, ownerEpoch: UInt32, content: ClusterManifest)?
         var archiveID = ""
@@ -30,6 +31,8 @@ final class ClusterArchiver: CoreService {
     }
 
     private static let interval: Duration = .seconds(1)
+    /// How long the partitions of a restarted node may take to report their objects.
+    private static let reportTimeMax: Duration = .seconds(5)
     private static let troubleKey = "manifest"
     /// Deletions that a node remembers. The objects of topics beyond that stay in the store.
     private static let deletionsMax = 100_000
@@ -71,7 +74,8 @@ final class ClusterArchiver: CoreService {
         let isLeading = controller.isLeading && image.featureLevel >= FeatureLevel.archiveManifest
         if leadership?.term != (isLeading ? controller.replica.term : nil) {
             leadership?.sweeper.stop()
-            leadership = isLeading ? Leadership(term: controller.replica.term, sweeper: DeletedTopicSweeper(context, store: store)) : nil
+            let term = controller.replica.term
+            leadership = isLeading ? Leadership(term: term, since: now, sweeper: DeletedTopicSweeper(context, store: store)) : nil
             context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
         }
         if topicsVersion != image.version { noteTopics(of: image) }
@@ -119,9 +123,10 @@ final class ClusterArchiver: CoreService {
             let deleted = deletions.filter(\.isRecent).map(\.topic)
             // A cluster with a mark has had an archive, so the operator has deleted its id in order to begin a new one.
             let isConfirmed = ArchiveMark(in: image) != nil || broker[BrokerConfigs.archiveTakeoverEpoch] == 0
-            let claim = ArchiveClaim(
-                for: "\(image.clusterID)", topics: ours, deleted: deleted,
-                expectsObjects: !isConfirmed && context.node.gateway.archive.hasObjects)
+            let hasObjects = context.node.gateway.archive.hasObjects
+            let mayLackReports = context.node.hadEarlierLife && context.environment.clock.now - leadership.since < Self.reportTimeMax
+            guard isConfirmed || hasObjects || !mayLackReports else { return }
+            let claim = ArchiveClaim(for: "\(image.clusterID)", topics: ours, deleted: deleted, expectsObjects: !isConfirmed && hasObjects)
             if !ours.isEmpty || !deleted.isEmpty { make(claim, for: "\(image.clusterID)", leadership.term) }
         } else {
             // ``ArchiveOwnerWatch`` reports why.

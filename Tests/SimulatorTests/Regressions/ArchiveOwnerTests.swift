@@ -135,6 +135,22 @@ import Testing
         #expect(inventory.entries.count == 2 && inventory.current().map(\.topic.id) == [cluster.place.topicID])
     }
 
+    @Test func anUpgradedClusterClaimsAnEmptyPrefixOnlyWhenTheOperatorConfirmsIt() throws {
+        let cluster = try ScriptedCluster.archiving(isOld: true)
+        try cluster.createPartition(on: [1])
+        try cluster.archiveRecords(2)
+        cluster.store.share(SimulatedBucket([:]))
+        // The second start is already at the new feature level.
+        for start in [cluster.upgrade, cluster.restart] {
+            try start()
+            try cluster.run(for: .seconds(7))
+            #expect(try ArchiveOwner.read(in: cluster.bucket) == nil && cluster.metadata(on: 1)?.featureLevel == .archiveManifest)
+        }
+        try cluster.configure("archive.takeover.epoch", "0")
+        try cluster.awaitManifest(end: 2)
+        #expect(try cluster.absentObjects(ownerEpoch: 1).isEmpty)
+    }
+
     @Test(arguments: [0, 2])
     func aNewArchiveGetsTheRecordsThatTheNodeHasAndTheFirstFlushReportsTheOthers(dropped: Int) throws {
         let cluster = try ScriptedCluster.archiving()

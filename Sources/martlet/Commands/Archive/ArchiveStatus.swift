@@ -1,10 +1,8 @@
 import ArgumentParser
 import ClusterHealth
-import ClusterMetadata
 import ClusterTools
 import Environment
 import KafkaClient
-import KafkaMessages
 import NodeConfig
 
 struct ArchiveStatus: AsyncParsableCommand {
@@ -38,36 +36,16 @@ struct ArchiveStatus: AsyncParsableCommand {
         (.recoveryPointStalled, "point overdue"),
     ]
 
-    /// Topics whose settings are read with one request.
-    private static let topicsPerRequestMax = 1000
-
-    /// The topics with tiered storage, among those whose settings this user may read. The nodes report a topic only some time after its
-    /// partitions have leaders.
-    private static func enabledTopics(_ client: KafkaClient) async throws -> [Line] {
-        let (setting, origin) = (TopicConfigs.remoteStorageEnable.name, TopicConfigs.archiveOrigin.name)
-        let names = try await client.cluster(topics: nil).topics.map(\.name)
-        var enabled: [Line] = []
-        for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {
-            var request = DescribeConfigsRequest()
-            request.resources = names[first...].prefix(topicsPerRequestMax).map { name in
-                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting, origin]) }
-            }
-            for result in try await client.send(request, to: .any).results {
-                guard result.configs.contains(where: { $0.name == setting && $0.value == "true" }) else { continue }
-                let isReadOnly = result.configs.contains { $0.name == origin && ArchiveOrigin($0.value ?? "")?.isReadOnly == true }
-                enabled.append(Line(topic: result.resourceName, bytes: 0, waitingBytes: 0, readOnly: isReadOnly ? true : nil))
-            }
-        }
-        return enabled
-    }
-
     func run() async throws {
         let (accounts, enabled) = try await cluster.withClient { client in
-            (try await NodeAccount.all(from: client), try await Self.enabledTopics(client))
+            (try await NodeAccount.all(from: client), try await TieredTopic.all(client))
         }
         // In steps: as one expression this takes the compiler half a minute.
         var topics: [String: Line] = [:]
-        for line in enabled { topics[line.topic] = line }
+        // The nodes report a topic only some time after its partitions have leaders.
+        for topic in enabled {
+            topics[topic.name] = Line(topic: topic.name, bytes: 0, waitingBytes: 0, readOnly: topic.isReadOnly ? true : nil)
+        }
         for part in accounts.flatMap(\.account.archives) {
             var line = topics[part.topic] ?? Line(topic: part.topic, bytes: 0, waitingBytes: 0, trouble: nil)
             line.bytes += part.bytes

@@ -70,7 +70,7 @@ struct ArchivedOffsets {
         }
     }
 
-    /// - Parameter excluded: a cluster whose recovery points do not count.
+    /// - Parameter excluded: a cluster whose current recovery point does not count.
     func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
         let (topic, handover) = (entry.topic, inventory.handover)
         let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.source?.clusterID)

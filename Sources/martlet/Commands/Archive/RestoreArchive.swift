@@ -181,12 +181,13 @@ struct RestoreArchive: AsyncParsableCommand {
         let entries = try inventory.select(topics, for: target.clusterID)
         if entries.isEmpty { throw ArchiveProblem("the archive at \(store.address) has no topics") }
         var plan: [PlannedTopic] = []
+        let ids = Set(target.topics.values)
         for restore in try TopicRestore.plan(entries, of: inventory, options(for: target), in: store) {
             let (source, name) = (restore.entry.topic, newName ?? restore.entry.topic.name)
             plan.append(
                 PlannedTopic(
                     restore: restore, name: name, state: try await target.state(of: name, for: restore),
-                    isCopy: source.clusterID == target.clusterID && (readOnly || !source.isRestored)))
+                    isCopy: source.clusterID == target.clusterID && (readOnly || ids.contains(source.id))))
         }
         // The listing, which stands in for a lost manifest, would have the later owners' objects too.
         for topic in plan where ownerEpoch != nil && topic.state == .new && !topic.restore.entry.isUndescribed {
@@ -243,7 +244,7 @@ struct PlannedTopic {
     var restore: TopicRestore
     var name: String
     var state: State
-    /// Whether the topic comes from the cluster that restores it.
+    /// Whether the cluster that restores the topic has the original, and with it the offsets.
     var isCopy: Bool
 
     static let conflict =

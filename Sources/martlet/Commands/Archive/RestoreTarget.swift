@@ -19,6 +19,8 @@ struct RestoreTarget {
     /// Whether the cluster's feature level allows options in `archive.origin`.
     let takesOriginOptions: Bool
     private let nodes: [Int32]
+    /// Whether the cluster reports that the archive is ahead of it.
+    private let isOutdated: Bool
     private let replicationFactor: Int16?
 
     /// How long the command waits for one topic's partitions to scan their objects.
@@ -36,6 +38,7 @@ struct RestoreTarget {
         (self.client, self.clusterID, self.replicationFactor) = (client, clusterID, replicationFactor)
         topics = Dictionary(view.topics.filter { !$0.isInternal }.map { ($0.name, "\($0.id)") }) { first, _ in first }
         nodes = accounts.map(\.node)
+        isOutdated = accounts.flatMap(\.account.problems).contains { $0.kind == NodeProblem.Kind.archiveAhead.rawValue }
         knowsOwners = accounts.allSatisfy { $0.account.release != nil }
     }
 
@@ -63,12 +66,19 @@ struct RestoreTarget {
         guard readOnly || used.isEmpty || used == owner?.archiveID else {
             throw ArchiveProblem("the cluster already owns another archive: restore into a new cluster, or use --read-only")
         }
+        guard readOnly || !isOutdated else {
+            throw ArchiveProblem(
+                "the archive is ahead of this cluster, and a restore cannot add the newer records to its topics: "
+                    + "restore into a new cluster, or use --read-only with --as")
+        }
     }
 
     func state(of name: String, for restore: TopicRestore) async throws -> PlannedTopic.State {
         let (source, key) = (restore.entry.topic, TopicConfigs.archiveOrigin.name)
         guard let id = topics[name] else { return .new }
-        guard source.isArchived, id != source.id else { return .present }
+        guard source.isArchived else { return .present }
+        // After a takeover, the topic has the same id as in the earlier owner epoch, but other records.
+        guard id != source.id else { return restore.ownerEpoch == nil ? .present : .conflict }
         let configs = try await client.topicConfigs(name)
         let text: String? = configs.first { $0.name == key }?.value
         guard let has = ArchiveOrigin(text ?? ""), let wanted = ArchiveOrigin(restore.configs(asTopic: name)[key] ?? ""),

@@ -21,11 +21,23 @@ struct ClusterStatus: AsyncParsableCommand {
     @Option(help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
-        let report = try await cluster.withClient { client in try await client.report() }
+        let report = try await cluster.withClient { client in try await Self.report(of: client) }
         switch output {
         case .json: try Console.json(report)
         case .table: for line in report.lines { Console.line(line) }
         }
         if !report.hasOnlyWarnings { throw ExitCode(1) }
+    }
+
+    private static func report(of client: KafkaClient) async throws -> ClusterReport {
+        var report = try await client.report()
+        guard report.usesArchive else { return report }
+        do {
+            let names = try await TieredTopic.all(client).filter(\.isReadOnly).map(\.name)
+            report.readOnlyTopics = names.isEmpty ? nil : names.sorted()
+        } catch {
+            Console.note("cannot tell which topics are read-only: \(error)")
+        }
+        return report
     }
 }

@@ -1,0 +1,32 @@
+import ClusterMetadata
+import KafkaClient
+import KafkaMessages
+
+/// A topic with tiered storage.
+struct TieredTopic {
+    var name: String
+    /// It is a rehearsal, and uploads nothing.
+    var isReadOnly: Bool
+
+    /// Topics whose settings are read with one request.
+    private static let topicsPerRequestMax = 1000
+
+    /// Those among the topics whose settings this user may read.
+    static func all(_ client: KafkaClient) async throws -> [TieredTopic] {
+        let (setting, origin) = (TopicConfigs.remoteStorageEnable.name, TopicConfigs.archiveOrigin.name)
+        let names = try await client.cluster(topics: nil).topics.map(\.name)
+        var found: [TieredTopic] = []
+        for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {
+            var request = DescribeConfigsRequest()
+            request.resources = names[first...].prefix(topicsPerRequestMax).map { name in
+                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting, origin]) }
+            }
+            for result in try await client.send(request, to: .any).results {
+                guard result.configs.contains(where: { $0.name == setting && $0.value == "true" }) else { continue }
+                let isReadOnly = result.configs.contains { $0.name == origin && ArchiveOrigin($0.value ?? "")?.isReadOnly == true }
+                found.append(TieredTopic(name: result.resourceName, isReadOnly: isReadOnly))
+            }
+        }
+        return found
+    }
+}
