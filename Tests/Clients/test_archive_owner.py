@@ -10,7 +10,7 @@ import pytest
 
 from adapters import Confluent
 from harness import store as s3
-from harness.cluster import Cluster
+from harness.cluster import Cluster, is_well
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.records import Record
@@ -121,6 +121,35 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     Confluent(node.address).delete_topic("orders")
     assert "recovery point: 20" in restore(node, endpoint, "--owner-epoch", "1")
     assert (records_in(node, "orders"), committed(node, "readers", "orders")) == (160, 150)
+
+
+def test_a_partition_that_restarts_empty_leaves_its_archived_records_alone(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = archiving_cluster(new_cluster, store.endpoint, SLOW)
+    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "1", "--config", "remote.storage.enable=true")
+    node = cluster.leader("t", 0)
+    produce(node, "t", 3)
+    node.martlet("archive", "flush")
+    node.kill()
+    before = objects(store.endpoint, "test/manifest/topics/")
+    shutil.rmtree(node.directory / "data")
+
+    def is_recovered() -> bool:
+        return "t-0: recovered" in node.martlet("cluster", "recover", "--execute", status=None) or is_well(node)
+
+    # The new records pass the archived ones before the leader has seen its manifest.
+    released = threading.Event()
+    store.observer = lambda method, path: released.wait() if "/manifest/topics/" in path else None
+    try:
+        node.start()
+        until(is_recovered, "the partition is not recovered")
+        produce(node, "t", 5)
+        # A leader takes its log's end before it reads the manifest.
+        node.kill()
+        node.start()
+    finally:
+        released.set()
+    until(lambda: ("archive_ahead", 1) in problems(node), "the cluster does not report that the archive is ahead")
+    assert objects(store.endpoint, "test/manifest/topics/") == before
 
 
 def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callable[..., Node]) -> None:

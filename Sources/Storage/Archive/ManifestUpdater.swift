@@ -148,9 +148,12 @@ final class ManifestUpdater {
         }
         let (logEnd, hasSurveyed, place, isCompacted) =
             (partition.highWatermark, refiller.hasSurveyed, settings.place, settings.compaction != nil)
+        let epochs = partition.log.epochs
         return {
             let stored = try writer.read(from: store)
-            if mutant != .newerManifestOverwritten, try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, in: store) {
+            if mutant != .newerManifestOverwritten,
+                try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store)
+            {
                 return .ahead
             }
             if !stored.isOwn, !hasSurveyed {

@@ -97,7 +97,7 @@ private final class UnlistedStore: ObjectStore {
             var own = stored
             change(&own)
             return try PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4).read(from: store)
-                .isAhead(of: own, stamp: .init(rank: rank, sequence: sequence), logEnd: own.endOffset, in: store)
+                .isAhead(of: own, stamp: .init(rank: rank, sequence: sequence), logEnd: own.endOffset, epochs: EpochTable(), in: store)
         }
         func merge(_ own: inout PartitionManifest) {
             own.segments.removeSubrange(3...5)
@@ -114,6 +114,23 @@ private final class UnlistedStore: ObjectStore {
             try isAhead { ($0.startOffset, $0.segments) = (10, manifest(1..<2).segments + stored.segments) },
         ]
         #expect(!known.contains(true) && !unknown.contains(false), "\(known) \(unknown)")
+    }
+
+    /// With 8 objects, all are in pages.
+    @Test(arguments: [7, 8])
+    func aStoredManifestIsAheadOfAPartitionThatBeganAgain(objects: Int64) throws {
+        let stored = manifest(0..<objects)
+        try write(stored, sequence: 7)
+        var own = stored
+        own.segments = []
+        func isAhead(laterEpochFrom start: Int64) throws -> Bool {
+            var epochs = EpochTable()
+            epochs.begin(50, at: start)
+            return try PartitionManifestWriter(place, ownerEpoch: 1, pageObjects: 4).read(from: store)
+                .isAhead(of: own, stamp: .init(rank: 50, sequence: 50), logEnd: 1000, epochs: epochs, in: store)
+        }
+        #expect(try isAhead(laterEpochFrom: 0))
+        #expect(try !isAhead(laterEpochFrom: stored.endOffset))
     }
 
     @Test(arguments: 1...20 as ClosedRange<UInt64>)

@@ -25,14 +25,20 @@ package struct StoredManifest: Sendable {
     /// - Parameters:
     ///   - own: what the leader would write, with the stamp that it would give it.
     ///   - logEnd: the partition's high watermark.
+    ///   - epochs: those of the partition's log.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    package func isAhead(of own: PartitionManifest, stamp ownStamp: ManifestFile.Stamp, logEnd: Int64, in store: any ObjectStore) throws
-        -> Bool
-    {
+    package func isAhead(
+        of own: PartitionManifest, stamp ownStamp: ManifestFile.Stamp, logEnd: Int64, epochs: EpochTable, in store: any ObjectStore
+    ) throws -> Bool {
         guard isOwn, let head, let stamp else { return false }
         if stamp.rank > ownStamp.rank || stamp.sequence > ownStamp.sequence { return true }
-        // Disabling tiered storage empties the list, and the leader of that time may not have got to write the manifest.
-        guard let first = own.segments.first else { return head.tail.last?.endOffset ?? 0 > logEnd }
+        guard let first = own.segments.first else {
+            // Disabling tiered storage empties the list, and the leader of that time may not have got to write the manifest. The log then
+            // had the records before the next leader began. After an unclean recovery, later leaders have put others at their offsets.
+            let last = try head.tail.last ?? head.pages.last?.read(under: copies.name, in: store)?.last
+            let known = epochs.end(of: Int32(clamping: stamp.rank), logEnd: logEnd)?.endOffset ?? logEnd
+            return last?.endOffset ?? 0 > max(own.startOffset, min(known, logEnd))
+        }
         if first.endOffset <= head.startOffset { return true }
         let same = Set(ManifestLayout(own.segments, reusing: head.pages, where: ManifestLayout.hasChecksum).reusedPages)
         var objects = head.tail

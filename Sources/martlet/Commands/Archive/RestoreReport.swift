@@ -44,7 +44,7 @@ struct RestoreReport {
             if part.cut == nil, part.missing.isEmpty, let end = listed.map(\.endOffset).max(), end > part.history.endOffset {
                 Console.line(
                     "\(name): offsets \(part.history.endOffset) to \(end - 1) are dropped, "
-                        + "because their upload had not been recorded in the manifest")
+                        + "because the manifest does not name their objects")
             }
             if !part.history.hasManifest, !topic.restore.entry.isUndescribed {
                 Console.line("\(name) has no manifest, so it gets the \(part.history.objects.count) objects that the store lists")
