@@ -93,6 +93,8 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     node.start()
     produce(node, "orders", 60)
     commit(node, "readers", "orders", 150)
+    Confluent(node.address).create_topic("newer", 1, TIERED)
+    produce(node, "newer", 1)
     node.martlet("archive", "flush")
     node.stop()
     before = objects(endpoint)
@@ -116,10 +118,11 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     restore(node, endpoint, "--read-only", "orders", "--as", "now")
     restore(node, endpoint, "--read-only", "orders", "--as", "earlier", "--owner-epoch", "1")
     assert (records_in(node, "now"), records_in(node, "earlier")) == (110, 160)
+    assert "recovery point: 20" in restore(node, endpoint, "newer") and records_in(node, "newer") == 1
     # A mistaken takeover is undone like a mistaken restore.
-    assert "a different topic with that name" in restore(node, endpoint, "--owner-epoch", "1", status=1)
+    assert "a different topic with that name" in restore(node, endpoint, "orders", "--owner-epoch", "1", status=1)
     Confluent(node.address).delete_topic("orders")
-    assert "recovery point: 20" in restore(node, endpoint, "--owner-epoch", "1")
+    assert "recovery point: 20" in restore(node, endpoint, "orders", "--owner-epoch", "1")
     assert (records_in(node, "orders"), committed(node, "readers", "orders")) == (160, 150)
 
 
