@@ -1,4 +1,5 @@
 import Authorization
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaMessages
@@ -8,6 +9,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import Replication
+import Synchronization
 import Testing
 
 @testable import Gateway
@@ -17,11 +19,12 @@ import Testing
 private final class SingleAddressCluster {
     let cluster: ClusterFixture
 
-    init(mutant: Mutant? = nil, hasACLs: Bool = false) throws {
+    init(mutant: Mutant? = nil, hasACLs: Bool = false, requestMemory: Int? = nil) throws {
         cluster = try ClusterFixture(nodes: 3) { configuration in
             configuration.settings["single.address.listeners"] = "plaintext"
             configuration.settings["group.initial.rebalance.delay.ms"] = "0"
             configuration.mutant = mutant
+            if let requestMemory { configuration.limits.connections.nodeRequestBytesInFlightMax = requestMemory }
             var authorization = Authorizer.Settings()
             authorization.superUsers = [Name("\(Principal.anonymous)")]
             configuration.authorization = hasACLs ? authorization : nil
@@ -116,6 +119,8 @@ extension FetchResponse {
             #expect(try client.send(ListGroupsRequest(), version: 4).groups.map(\.groupId) == ["g"])
             let directories = try client.send(DescribeLogDirsRequest.with { $0.topics = nil }, version: 4).results
             #expect(directories.map { $0.logDir.prefix(7) } == ["node-1:", "node-2:", "node-3:"])
+            let resources = try client.send(ListConfigResourcesRequest.with { $0.resourceTypes = [4] }, version: 1).configResources
+            #expect(resources.map(\.resourceName) == ["\(broker)"])
         }
     }
 
@@ -154,6 +159,39 @@ extension FetchResponse {
         #expect(response.codes == [.none] && response.haveRecords == [true])
     }
 
+    /// A client that stops at the end of each partition would otherwise miss records that were committed before it connected.
+    @Test func aFollowerThatIsBehindDoesNotReportItsEndBesideTheRecordsOfAnotherPartition() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, entry) = try nodes.roles()
+        let (producer, consumer) = (try nodes.connect(to: leader), try nodes.connect(to: entry))
+        #expect(try consumer.send(try produce("narrow", [entry - 1]), version: 11).codes == [.none])
+        nodes.cluster.isolated = [entry]
+        #expect(try producer.send(try produce("wide"), version: 11).codes == [.none])
+
+        var both = fetch("wide", waitMs: 10_000)
+        both.topics += fetch("narrow", [entry - 1]).topics
+        let pending = try consumer.submit(both, version: 12)
+        nodes.cluster.settle()
+        #expect(!consumer.hasResponse)
+        nodes.cluster.isolated = []
+        #expect(try consumer.receive(pending).haveRecords == [true, true])
+    }
+
+    @Test func aPartitionWithoutALocalReplicaHasNoNewRecordsWhileItLacksALeaderAndFailsLater() throws {
+        let nodes = try SingleAddressCluster()
+        let (client, both) = (try nodes.connect(to: 1), fetch("narrow", [0, 1], waitMs: 100))
+        #expect(try client.send(try produce("narrow", [0, 1]), version: 11).codes == [.none, .none])
+        #expect(try client.send(both, version: 12).haveRecords == [true, true])
+        try nodes.cluster.stop(2)
+        try nodes.cluster.advance(by: .milliseconds(200))
+
+        let hidden = try client.send(both, version: 12)
+        #expect(hidden.codes == [.none, .none] && hidden.haveRecords == [true, false])
+        #expect(hidden.responses.flatMap(\.partitions).map(\.highWatermark) == [1, 1])
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(try client.send(both, version: 12).codes == [.none, .notLeaderOrFollower])
+    }
+
     @Test(arguments: [nil, Mutant.forwardedBatchOvertakes])
     func pipelinedBatchesKeepTheirOrderThroughAnElection(mutant: Mutant?) throws {
         let nodes = try SingleAddressCluster(mutant: mutant)
@@ -182,7 +220,7 @@ extension FetchResponse {
         nodes.cluster.isolated = [leader]
         try nodes.cluster.stop(leader)
         let response = try client.receive(pending)
-        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .notLeaderOrFollower])
+        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .requestTimedOut])
         #expect(try client.send(latest("wide"), version: 7).topics[0].partitions[0].offset == (mutant == nil ? 1 : 2))
     }
 
@@ -199,6 +237,65 @@ extension FetchResponse {
         #expect([entry, leader].allSatisfy { (nodes.cluster.members[$0]?.node.budget.bytesUsed ?? 0) > 5000 })
         #expect(try nodes.connect(to: entry).send(fetch("wide", waitMs: 1000), version: 12).haveRecords == [true])
         #expect(nodes.cluster.members.values.allSatisfy { $0.node.budget.bytesUsed == 0 })
+    }
+
+    /// Each of three entry nodes has an allowance of 200,000 bytes, and a client that holds much memory gets half of it.
+    @Test func batchesWaitOnTheEntryNodeForTheLeadersMemoryAndOtherClientsPassThem() throws {
+        let nodes = try SingleAddressCluster(requestMemory: 1_200_000)
+        let (leader, entry) = try nodes.roles()
+        let large = try nodes.connect(to: entry)
+        let small = try ClusterConnection(to: entry, of: nodes.cluster, from: "192.0.2.1:1")
+        _ = try large.send(latest("wide"), version: 7)
+        let waiting = try (0..<10).map { _ in try large.submit(try produce("wide", bytes: 50_000), version: 11) }
+        let passing = try small.submit(try produce("wide", bytes: 20_000), version: 11)
+        nodes.cluster.run(entry)
+        nodes.cluster.deliver()
+        nodes.cluster.run(leader)
+        let served = try #require(nodes.cluster.members[leader]).node
+        #expect((100_000..<200_000).contains(served.budget.bytesUsed))
+
+        let (passed, offsets) = (try small.receive(passing).offsets, try waiting.flatMap { try large.receive($0).offsets })
+        #expect(passed.allSatisfy { (0...3).contains($0) })
+        #expect(offsets == (0...10 as ClosedRange<Int64>).filter { !passed.contains($0) })
+        let peer = try #require(nodes.cluster.members[entry]).node.gateway.forwardingPeers[NodeID(leader)]
+        let charged = peer.bytesCharged.load(ordering: .relaxed)
+        #expect(charged == 0 && served.budget.bytesUsed == 0)
+        // The only other connection is the one that created the topics.
+        let connections = try #require(nodes.cluster.members[leader]).cores[0].gateway.connections
+        #expect(connections?.clientConnectionCount == (leader == 1 ? 1 : 0))
+    }
+
+    @Test func aDeadForwardingConnectionIsReportedAndItsClientsReconnect() throws {
+        let nodes = try SingleAddressCluster()
+        let gateway = try #require(nodes.cluster.members[1]).node.gateway
+        func problems() -> [HealthProblem.Kind] { gateway.localProblems(gateway.metadata.current, diskRoomBytes: nil).map(\.kind) }
+        let client = try nodes.connect(to: 1)
+        nodes.cluster.brokenLane = .forwarding
+        #expect(try client.send(try produce("narrow", [1]), version: 11).codes == [.notLeaderOrFollower])
+        #expect(client.output.closes == [true])
+
+        // Both verdicts need no client.
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(problems() == [.nodesApart] && gateway.forwardingPeers.stalled == [NodeID(2)])
+        nodes.cluster.brokenLane = nil
+        try nodes.cluster.advance(by: .milliseconds(200))
+        #expect(problems().isEmpty)
+        #expect(try nodes.connect(to: 1).send(try produce("narrow", [1]), version: 11).offsets == [0])
+    }
+
+    @Test func aNodeThatStopsDoesNotWaitForAHeldHeartbeat() throws {
+        let nodes = try SingleAddressCluster()
+        let entry = try nodes.roles(ofGroups: true).entry
+        let client = try nodes.connect(to: entry)
+        let heartbeat = try join(client)
+        _ = try client.send(heartbeat, version: 4)
+        try nodes.cluster.advance(by: .seconds(1))
+        try client.submit(heartbeat, version: 4)
+        nodes.cluster.settle()
+        #expect(!client.hasResponse)
+        try #require(nodes.cluster.members[entry]).cores[0].gateway.drain()
+        nodes.cluster.settle()
+        #expect(client.hasResponse && !client.connection.isOpen)
     }
 
     @Test(arguments: [nil, Mutant.forwardedPrincipalLost])
