@@ -10,11 +10,12 @@ import pytest
 
 from adapters import Confluent
 from harness import store as s3
-from harness.cluster import Cluster
+from harness.cluster import Cluster, is_well
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.records import Record
 from test_archive import QUICK, archiving_cluster, archiving_node, figure, until
+from test_restore import commit, committed
 
 pytestmark = pytest.mark.sleeps(seconds=60)
 
@@ -91,6 +92,9 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     shutil.copytree(data, backup)
     node.start()
     produce(node, "orders", 60)
+    commit(node, "readers", "orders", 150)
+    Confluent(node.address).create_topic("newer", 1, TIERED)
+    produce(node, "newer", 1)
     node.martlet("archive", "flush")
     node.stop()
     before = objects(endpoint)
@@ -103,6 +107,7 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     until(lambda: "failing" in node.martlet("archive", "status", status=1), "the status shows nothing")
     assert node.martlet("archive", "status", status=1).count("archive.takeover.epoch=1") == 1
     assert "ahead of this cluster" in node.martlet("archive", "flush", "--wait", "1", status=1)
+    assert "a restore cannot add the newer records" in restore(node, endpoint, status=1)
     assert objects(endpoint) == before
 
     node.martlet("cluster", "configure", "archive.takeover.epoch=1")
@@ -113,6 +118,41 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     restore(node, endpoint, "--read-only", "orders", "--as", "now")
     restore(node, endpoint, "--read-only", "orders", "--as", "earlier", "--owner-epoch", "1")
     assert (records_in(node, "now"), records_in(node, "earlier")) == (110, 160)
+    assert "recovery point: 20" in restore(node, endpoint, "newer") and records_in(node, "newer") == 1
+    # A mistaken takeover is undone like a mistaken restore.
+    assert "a different topic with that name" in restore(node, endpoint, "orders", "--owner-epoch", "1", status=1)
+    Confluent(node.address).delete_topic("orders")
+    assert "recovery point: 20" in restore(node, endpoint, "orders", "--owner-epoch", "1")
+    assert (records_in(node, "orders"), committed(node, "readers", "orders")) == (160, 150)
+
+
+def test_a_partition_that_restarts_empty_leaves_its_archived_records_alone(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = archiving_cluster(new_cluster, store.endpoint, SLOW)
+    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "1", "--config", "remote.storage.enable=true")
+    node = cluster.leader("t", 0)
+    produce(node, "t", 3)
+    node.martlet("archive", "flush")
+    node.kill()
+    before = objects(store.endpoint, "test/manifest/topics/")
+    shutil.rmtree(node.directory / "data")
+
+    def is_recovered() -> bool:
+        return "t-0: recovered" in node.martlet("cluster", "recover", "--execute", status=None) or is_well(node)
+
+    # The new records pass the archived ones before the leader has seen its manifest.
+    released = threading.Event()
+    store.observer = lambda method, path: released.wait() if "/manifest/topics/" in path else None
+    try:
+        node.start()
+        until(is_recovered, "the partition is not recovered")
+        produce(node, "t", 5)
+        # A leader takes its log's end before it reads the manifest.
+        node.kill()
+        node.start()
+    finally:
+        released.set()
+    until(lambda: ("archive_ahead", 1) in problems(node), "the cluster does not report that the archive is ahead")
+    assert objects(store.endpoint, "test/manifest/topics/") == before
 
 
 def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callable[..., Node]) -> None:
