@@ -16,8 +16,8 @@ extension LimitKeys {
         are lost.
         """,
         "limits.archive.keep-inherited-ms": """
-        How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can \
-        be repeated.
+        How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can be \
+        repeated.
         """,
         "limits.archive.keep-replaced-ms": """
         How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can \
