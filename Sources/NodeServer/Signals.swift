@@ -4,7 +4,7 @@ import Foundation
 /// Waits for POSIX signals, or runs handlers for them.
 enum Signals {
     /// Returns at the first SIGTERM or SIGINT. A second one ends the process at once.
-    /// - Parameter watching: runs as soon as no such signal can be missed. A program may send one the moment it learns that the node is ready.
+    /// - Parameter watching: runs as soon as no such signal can be missed. A program may send one as soon as the node is ready.
     static func termination(watching: () throws -> Void) async rethrows {
         let (signals, arrivals) = AsyncStream.makeStream(of: Void.self)
         for number in [SIGTERM, SIGINT] {

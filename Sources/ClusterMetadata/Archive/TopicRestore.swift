@@ -16,7 +16,7 @@ package struct TopicRestore: Sendable {
 
         package init(target: String) { self.target = target }
 
-        /// The cluster whose current recovery point does not count. The target's own point lacks the offsets of a restore that was interrupted.
+        /// The cluster whose current recovery point does not count. The target's own point lacks the offsets of an interrupted restore.
         package var excludedCluster: String? { isReadOnly ? nil : target }
     }
 

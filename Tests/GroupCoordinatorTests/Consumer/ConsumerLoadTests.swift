@@ -71,7 +71,7 @@ struct ConsumerLoadTests {
 
     // MARK: - Large groups
 
-    /// With `MARTLET_MEASURE=1` the group has 10,000 members and 100,000 partitions, and the test prints how long the core was busy at most.
+    /// With `MARTLET_MEASURE=1` the group has 10,000 members and 100,000 partitions, and the test prints the longest turn.
     @Test func aLargeAssignmentReachesItsMembersInShortTurns() {
         let measures = ProcessInfo.processInfo.environment["MARTLET_MEASURE"] != nil
         let count = measures ? 10_000 : 300

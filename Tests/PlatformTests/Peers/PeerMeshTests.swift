@@ -27,8 +27,9 @@ import Testing
     }
 
     @Test func theForwardingLaneConnectsAtItsFeatureLevel() async throws {
-        let first = try await TestPeer(1)
-        let second = try await TestPeer(2, peers: [first.address])
+        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
+        let first = try await TestPeer(1) { $0.features = features }
+        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
         try await first.wait(for: "the other") { $0.connected.count == 1 }
         first.say(0..<1, .forwarding, to: second.node)
         for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
