@@ -25,7 +25,7 @@ from measure_tls import cpu
 TOPIC = "orders.payments.accepted-v2"
 FIRST_OFFSET = 1_000_000_000
 GROUPS = 10_000
-SAMPLES = 48
+SAMPLES = 32
 BURSTS = 300
 BURST_SIZE = 1000
 INTERVAL_MS = 1500

@@ -42,7 +42,7 @@ public struct GroupLimits: Sendable {
     /// How often the offsets of a group that commits are sampled for its offset history.
     public var historyInterval: Duration = .seconds(60)
     /// Samples in a group's offset history. At the limit they are thinned out, the older ones more than the newer ones.
-    public var historySamplesMax = 48
+    public var historySamplesMax = 32
     /// Resets and deletions in a group's offset history. At the limit the oldest is dropped.
     public var historyEventsMax = 64
     /// Bytes of the samples in a group's offset history, and again of its resets and deletions. At the limit fewer are kept. A reset or

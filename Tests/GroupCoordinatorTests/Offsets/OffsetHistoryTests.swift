@@ -175,7 +175,7 @@ struct OffsetHistoryTests {
         host.expectConsistentHistory()
     }
 
-    @Test func samplesThinOutWithAgeAndFitTenKilobytes() throws {
+    @Test func samplesThinOutWithAgeAndFitTheirMemory() throws {
         let host = OffsetsHost.withHistory(.withMember(sessionTimeoutMilliseconds: .max)) { $0.historyInterval = .seconds(900) }
         // The id with the longest fingerprint.
         let topic = AssignedTopic(id: KafkaUUID(high: 0, low: 2_000_000_000), name: "orders.payments.accepted-v2", partitionCount: 5)
@@ -187,11 +187,11 @@ struct OffsetHistoryTests {
         }
         let history = try #require(host.committed.history["g"])
         let ages = history.entries.map { host.wallTime.milliseconds - $0.time.milliseconds }
-        #expect(ages.count == 48)
-        #expect(history.footprint(of: "g") < 9000)
+        #expect(ages.count == 32)
+        #expect(history.footprint(of: "g") < 6500)
         // The oldest sample describes the group at the start of the seven days.
         #expect(ages[0] >= 7 * 86_400_000 && ages[1] <= 7 * 86_400_000)
-        for (older, newer) in zip(ages, ages.dropFirst()) { #expect(older - newer <= 900_000 + newer / 3) }
+        for (older, newer) in zip(ages, ages.dropFirst()) { #expect(older - newer <= 900_000 + newer / 2) }
         host.expectConsistentHistory()
     }
 
