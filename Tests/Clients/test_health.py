@@ -96,13 +96,12 @@ def wait_for(expected: object, view: Callable[[], object], name: str) -> None:
         time.sleep(0.2)
 
 
-def all_show(nodes: list[Node], *problems: tuple[str, int | None], in_metrics: bool = True) -> None:
+def all_show(nodes: list[Node], *problems: tuple[str, int | None]) -> None:
     """Waits until each view shows exactly these problems."""
     first, expected = nodes[0], (set(problems), not problems)
     for view in (by_status, by_doctor, by_console):
         wait_for(expected, lambda: view(first), view.__name__)
-    if in_metrics:
-        wait_for(expected, lambda: by_metrics(nodes), "the metrics")
+    wait_for(expected, lambda: by_metrics(nodes), "the metrics")
 
     def text() -> tuple[bool, int]:
         done = run(first, "cluster", "status")
@@ -167,7 +166,13 @@ def test_addresses_that_all_lead_to_one_node_are_not_well(new_cluster: Callable[
     for node in cluster.nodes[1:]:
         node.arguments += ["--advertised", cluster.nodes[0].address]
     cluster.start()
-    all_show(cluster.nodes, ("advertised_wrongly", 2), ("advertised_wrongly", 3), in_metrics=False)
+    first = cluster.nodes[0]
+    wait_for(({("advertised_wrongly", 2), ("advertised_wrongly", 3)}, False), lambda: by_status(first), "by_status")
+    # The doctor names the cause once, in place of its effect on each node. The console shows the doctor's findings.
+    for view in (by_doctor, by_console):
+        wait_for(({("shared_address", None)}, False), lambda: view(first), view.__name__)
+    table = run(first, "cluster", "status")
+    assert table.returncode == 1 and "all is well" not in table.stdout
 
 
 @pytest.mark.timeout(200)
