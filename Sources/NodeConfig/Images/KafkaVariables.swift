@@ -191,7 +191,7 @@ struct VariableNames {
         let all = words(key.dropFirst(ListenerSettings.ownPrefix.count))
         for listener in listeners where all.starts(with: words(listener)) {
             let rest = all.dropFirst(words(listener).count).joined(separator: ".").replacing("scram.sha.", with: "scram-sha-")
-            if ListenerSettings.isKnown(rest) { return "\(ListenerSettings.ownPrefix)\(listener).\(rest)" }
+            if ListenerSettings.isKnown(rest) { return ListenerSettings.key(rest, of: listener) }
         }
         return key
     }

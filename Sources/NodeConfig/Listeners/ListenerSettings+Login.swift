@@ -24,14 +24,14 @@ extension ListenerSettings {
     ) throws(ConfigurationError) -> (rules: LoginRules, tokenKeys: TokenKeyOptions?) {
         let (mechanisms, setting) = try mechanisms(of: listener)
         var rules = LoginRules(mechanisms)
-        let users = settings["\(Self.ownPrefix)\(listener.lowercased()).\(Self.plainUsers)"]
+        let users = settings[Self.key(Self.plainUsers, of: listener)]
         switch (users, mechanisms.contains(.plain)) {
         case (let users?, true): rules.passwords = try passwords(users)
         case (let users?, false): warnings.append("\(users.key) has no effect: PLAIN is not among sasl.enabled.mechanisms")
         case (nil, true):
             throw ConfigurationError(
                 setting ?? listen,
-                "PLAIN needs users with passwords for listener \(listener): \(Self.ownPrefix)\(listener.lowercased()).\(Self.plainUsers)="
+                "PLAIN needs users with passwords for listener \(listener): \(Self.key(Self.plainUsers, of: listener))="
                     + "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"...\";")
         case (nil, false): break
         }

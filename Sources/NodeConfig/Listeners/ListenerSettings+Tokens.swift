@@ -13,7 +13,7 @@ extension ListenerSettings {
     /// Reads which tokens a listener accepts, and where their signing keys come from.
     /// - Parameter asked: the setting that enables OAUTHBEARER.
     mutating func tokenKeys(of listener: String, _ asked: Setting) throws(ConfigurationError) -> TokenKeyOptions {
-        let own = "\(Self.ownPrefix)\(listener.lowercased())."
+        let own = Self.key("", of: listener)
         if let handler = settings["\(own)\(Self.validator)"],
             KafkaSecuritySettings.objection(to: "sasl.server.callback.handler.class", handler.value) != nil
         {

@@ -25,7 +25,7 @@ extension NodeSecurity {
         }
         var listeners: [Listener] = []
         for listener in options.listeners {
-            let prefix = "\(ListenerSettings.ownPrefix)\(listener.name.lowercased())."
+            let prefix = ListenerSettings.key("", of: listener.name)
             var protection: ListenerProtection = []
             if case .tls(let tls) = listener.security {
                 protection = tls.policy.peerCertificate == .required && listener.login == nil ? [.tls, .clientCertificate] : .tls

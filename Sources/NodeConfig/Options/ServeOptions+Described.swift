@@ -9,8 +9,8 @@ extension ServeOptions {
     /// empty.
     package var describedSettings: [String: String] {
         // Only known keys are listed: an unknown one may hold a secret.
-        let ofListeners = (listeners.map { $0.name.lowercased() } + ["peers"]).flatMap { listener in
-            ListenerSettings.effective.map { "\(ListenerSettings.ownPrefix)\(listener).\($0)" }
+        let ofListeners = (listeners.map(\.name) + ["peers"]).flatMap { listener in
+            ListenerSettings.effective.map { ListenerSettings.key($0, of: listener) }
         }
         let listed = Set(ofListeners + Self.sharedKeys.map(\.rawValue) + ["controller.listener.names"])
         var described: [String: String] = [:]
