@@ -42,3 +42,12 @@ public struct EntryMemory {
         }
     }
 }
+
+extension Append {
+    /// Drops the entries that a follower without free memory can do without for now. It keeps the first, and those that an earlier leader
+    /// left uncommitted: they cannot be applied, and their memory freed, until a majority has an entry of the leader's own `term`.
+    mutating func keepWhatIsNeededToCommit(in term: Term) {
+        let inherited = entries.lastIndex { $0.term < term && $0.index > commit }
+        entries.removeLast(max(0, entries.count - (inherited.map { $0 + 2 } ?? 1)))
+    }
+}

@@ -371,8 +371,8 @@ public final class ReplicationCore {
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Drop entries that the journal has no space for. The leader sends them again.
                 guard takes(append.entries, of: replica.group) else { continue }
-                // Over the memory limit, still accept one entry at a time, so that the group makes progress.
-                if !hasMemory(for: replica) { append.entries.removeSubrange(1...) }
+                // Over the memory limit, still accept what the group needs to make progress.
+                if !hasMemory(for: replica) { append.keepWhatIsNeededToCommit(in: message.term) }
                 append.detach()
                 message.kind = .append(append)
             }
