@@ -121,6 +121,16 @@ final class CommittedReader: SimulatedClient {
     }
 }
 
+extension SimulatedClient {
+    /// Waits until the replicas agree. A follower that has not applied the last compaction or merge would look for deleted objects.
+    func awaitSameObjects(of group: RaftGroupID, in world: SimulatedWorld) throws(SimulationFailure) {
+        guard world.archive != nil else { return }
+        try world.awaitReplicas(of: [group], "does not come to rest") {
+            $0.inspector.replicatedState == world.replicas(of: group)[0].inspector.replicatedState
+        }
+    }
+}
+
 extension Partition {
     /// All batches in this replica's log, whether or not it is the leader. For checkers.
     func allBatches() throws(SimulationFailure) -> [RecordBatch] {

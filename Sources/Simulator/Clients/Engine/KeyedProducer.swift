@@ -106,12 +106,7 @@ final class KeyedProducer: SimulatedClient {
 
     /// Checks that reading any replica from the start yields the latest value of each key.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
-        // A follower that has not applied the last compaction yet would look for deleted objects.
-        if world.archive != nil {
-            try world.awaitReplicas(of: [group], "does not come to rest") {
-                $0.inspector.replicatedState == world.replicas(of: group)[0].inspector.replicatedState
-            }
-        }
+        try awaitSameObjects(of: group, in: world)
         for node in world.nodes {
             guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(self.group) }).first else { continue }
             var found: [String: String] = [:]

@@ -162,6 +162,7 @@ final class Transactor: SimulatedClient {
     /// Checks that every replica has exactly one marker for each transaction.
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
         for branch in branches {
+            try awaitSameObjects(of: branch.group, in: world)
             for node in world.nodes {
                 guard let partition = node.alive?.cores.lazy.compactMap({ $0.engine.partition(branch.group) }).first else { continue }
                 let markers = try partition.allBatches().filter { $0.header.isControl && $0.header.producerID == producerID }.count
