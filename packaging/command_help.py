@@ -41,7 +41,8 @@ def is_preformatted(paragraph: str) -> bool:
 
 
 def parse_argument(argument: dict[str, Any]) -> Argument:
-    names = ", ".join(("--" if name["kind"] == "long" else "-") + name["name"] for name in argument.get("names", []))
+    short_first = sorted(argument.get("names", []), key=lambda name: name["kind"] == "long")
+    names = ", ".join(("--" if name["kind"] == "long" else "-") + name["name"] for name in short_first)
     value = "" if argument["kind"] == "flag" else f"<{argument['valueName']}>"
     spelling = " ".join(filter(None, [names, value, "..." if argument["isRepeating"] else ""]))
     return Argument(spelling, argument.get("abstract", ""), argument.get("defaultValue", ""), argument["kind"] == "positional", argument["isOptional"])

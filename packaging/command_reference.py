@@ -61,7 +61,7 @@ def connection_options(root: Command) -> list[Argument]:
     """The options that most commands share. The page lists them once."""
     commands = [command for command in root.descendants() if not command.subcommands]
     counts = collections.Counter(argument for command in commands for argument in command.arguments)
-    connecting = [command for command in commands if any(argument.spelling.startswith("--bootstrap ") for argument in command.arguments)]
+    connecting = [command for command in commands if any("--bootstrap," in argument.spelling for argument in command.arguments)]
     return [argument for argument, count in counts.items() if count >= 0.9 * len(connecting)]
 
 

@@ -25,6 +25,23 @@ struct Martlet: AsyncParsableCommand {
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self,
             Produce.self, Consume.self,
             BenchCommand.self,
-            Dump.self, Simulate.self,
+            Dump.self, Simulate.self, ProfileCommand.self, VersionCommand.self,
         ])
+
+    static func main() async {
+        do {
+            var command = try await asyncParseAsRoot(try CommandWords.arranged(Array(CommandLine.arguments.dropFirst()), for: self))
+            if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
+        } catch let error as CommandWords.Unknown {
+            Console.note("Error: \(error)")
+            exit(withError: ExitCode.validationFailure)
+        } catch {
+            let code = exitCode(for: error)
+            if code == .success { exit(withError: error) }
+            let text = ErrorText.isOfFoundation(error) ? "Error: \(ErrorText.message(for: error))" : fullMessage(for: error, columns: nil)
+            // A message can quote names that clients chose. `Console` escapes their control characters.
+            if !text.isEmpty { Console.note(text) }
+            exit(withError: code)
+        }
+    }
 }

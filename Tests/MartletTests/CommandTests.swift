@@ -29,7 +29,7 @@ struct CommandTests {
         #expect(try bare.addresses(environment: [:]).map(\.description) == ["127.0.0.1:9092"])
         #expect(throws: (any Error).self) { _ = try ClusterOptions.parse(["--bootstrap", "nonsense"]) }
         #expect(try ClusterOptions.parse(["--bootstrap-server", "c:3"]).addresses().map(\.description) == ["c:3"])
-        #expect(throws: (any Error).self) { _ = try ClusterOptions.parse(["--command-config", "client.properties"]) }
+        #expect(throws: (any Error).self) { _ = try ClusterOptions.parse(["--bootstrap", "http://a:1"]) }
     }
 
     @Test func tlsIsSpokenWhereTheAddressOrAFlagSaysSo() throws {

@@ -78,7 +78,7 @@ struct SettingsDocumentTests {
 
     private static func live(_ changes: SettingEntry.Change) -> String {
         switch changes {
-        case .atStart: ""
+        case .atStart, .ofTopic: ""
         case .live: "yes"
         case .ofNode: "dynamic only, per node"
         case .ofCluster: "dynamic only, for the whole cluster"

@@ -143,6 +143,8 @@ package struct Examination: Sendable {
     /// Retries with the other protocol: TLS instead of plaintext, or the reverse. Nil if that fails too.
     private func speaksOtherwise(_ address: BrokerAddress) async -> Visit? {
         var other = options
+        // This connection is unencrypted or unverified, so it must not carry a password.
+        other.login = nil
         do throws(TLSProblem) {
             other.tls = options.tls == nil ? try TLSDialler.trustingAnybody() : nil
         } catch {

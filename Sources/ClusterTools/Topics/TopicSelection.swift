@@ -21,17 +21,7 @@ package struct TopicSelection: Hashable {
     ///
     /// - Throws: if there is no such topic or partition.
     package func places(_ client: KafkaClient) async throws(KafkaClientError) -> [TopicPartition] {
-        let known = try await client.retrying { () async throws(KafkaClientError) -> ClusterView.Topic? in
-            do throws(KafkaClientError) {
-                return try await client.topic(topic)
-            } catch .refused(.unknownTopicOrPartition, _, _) {
-                return nil
-            }
-        }
-        guard let known else {
-            throw .invalid("topic \(topic) does not exist; `martlet topics list` shows the existing topics")
-        }
-        let all = known.partitions.map(\.index)
+        let all = try await TopicLookup.existing(topic, client).partitions.map(\.index)
         if let missing = partitions?.first(where: { !all.contains($0) }) {
             throw .invalid("partition \(missing) of \(topic): the topic has \(all.count) partitions")
         }

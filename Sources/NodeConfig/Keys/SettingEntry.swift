@@ -11,6 +11,8 @@ package struct SettingEntry: Encodable {
         case ofNode = "while the node runs, and only so"
         /// Can be set only with AlterConfigs, for all nodes.
         case ofCluster = "while nodes run, for all of them"
+        /// A topic setting, not a node setting.
+        case ofTopic = "for each topic, at any time"
     }
 
     package var name: String
@@ -24,7 +26,7 @@ package struct SettingEntry: Encodable {
     package var changes: Change
     /// The description, in full sentences.
     package var meaning: String
-    /// The variable that sets it.
+    /// The variable that sets it. Empty for a topic setting.
     package var environment: String
     /// The flag that sets it, without its value.
     package var flag: String
@@ -47,6 +49,13 @@ extension SettingEntry {
             changes: .atStart,
             meaning: meaning,
             environment: EnvironmentSettings.variable(for: name), flag: "--set \(name)=")
+    }
+
+    init(topic definition: TopicConfigs.Definition) {
+        self.init(definition.config)
+        (changes, environment, flag) = (.ofTopic, "", "--config \(name)=")
+        if definition.config.effect == .stored { meaning += " Accepted, but has no effect." }
+        if let node = definition.brokerName { meaning += " The node setting \(node) sets the default." }
     }
 
     init(_ config: ConfigDefinition) {

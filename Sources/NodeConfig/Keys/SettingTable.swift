@@ -21,6 +21,9 @@ package enum SettingTable {
         return sections
     }
 
+    /// The settings that each topic has. `martlet serve` does not accept them.
+    package static var topics: Section { Section(title: "Topic settings", settings: TopicConfigs.all.map(SettingEntry.init(topic:))) }
+
     /// All valid keys of a configuration file, including Kafka's aliases, sorted.
     package static let names = Set(
         OwnKey.allCases.flatMap { [$0.rawValue] + $0.kafkaNames } + BrokerConfigs.all.map(\.name) + LimitKeys.all.keys

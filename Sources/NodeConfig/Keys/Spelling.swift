@@ -8,7 +8,7 @@ package enum Spelling {
 
     /// At most four similar names, the closest first. A name is similar if it differs only in case, punctuation, word order or a letter or
     /// two, or if it has the same beginning.
-    static func near(_ name: String, among known: [String]) -> [String] {
+    package static func near(_ name: String, among known: [String]) -> [String] {
         let wanted = folded(name)
         // No known name is longer, and a comparison costs the product of the two lengths.
         guard (3...100).contains(wanted.count) else { return [] }

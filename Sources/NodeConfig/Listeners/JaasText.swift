@@ -14,9 +14,12 @@ enum JaasText {
 
     /// The line of a PLAIN module with these users.
     static func plainModule(users: [(name: String, password: String)]) -> String {
-        let options = users.map { "user_\($0.name)=\"\($0.password.replacing("\\", with: "\\\\").replacing("\"", with: "\\\""))\"" }
+        let options = users.map { "user_\($0.name)=\(quoted($0.password))" }
         return "org.apache.kafka.common.security.plain.PlainLoginModule required \(options.joined(separator: " "));"
     }
+
+    /// An option's value in quotes.
+    static func quoted(_ value: String) -> String { "\"" + value.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\"" }
 
     /// The sections of a JAAS file, `KafkaServer { LINE; LINE; };`, with the text of their lines.
     static func sections(_ text: String) throws(Problem) -> [String: [String]] {

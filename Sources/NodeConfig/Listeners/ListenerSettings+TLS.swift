@@ -106,7 +106,7 @@ extension ListenerSettings {
         return options
     }
 
-    private func policy(of listener: String) throws(ConfigurationError) -> TLSPolicy {
+    func policy(of listener: String) throws(ConfigurationError) -> TLSPolicy {
         var policy = TLSPolicy()
         let known: [String: TLSPolicy.Version] = ["TLSv1.2": .tls12, "TLSv1.3": .tls13]
         let versions = try read(BrokerConfigs.sslEnabledProtocols, of: listener).compactMap { known[$0] }

@@ -7,8 +7,7 @@ enum EnvironmentSettings {
     /// Variables that other commands or the scripts read.
     private static let others: Set<String> = [
         "MARTLET_CONFIG", "MARTLET_BOOTSTRAP", "MARTLET_BIN", "MARTLET_PASSWORD", "MARTLET_PORT", "MARTLET_RECORD", "MARTLET_SEEDS",
-        "MARTLET_SHARED",
-        "MARTLET_STRICT", "MARTLET_USER",
+        "MARTLET_SHARED", "MARTLET_PROFILE", "MARTLET_STRICT", "MARTLET_USER",
     ]
     private static let prefix = "MARTLET_SET_"
 
@@ -75,6 +74,9 @@ enum EnvironmentSettings {
 package enum Variables {
     package static let ofProcess = meant(ProcessInfo.processInfo.environment)
 
+    /// The variable with a client's password. It loses only line breaks, because a password may begin or end with any other character.
+    package static let password = "MARTLET_PASSWORD"
+
     /// Whether Kubernetes sets this variable for a Service, or Docker for a linked container.
     static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
         name.contains(#/_SERVICE_(HOST$|PORT$|PORT_)|_PORT_\d+_(TCP|UDP|SCTP)/#)
@@ -84,10 +86,15 @@ package enum Variables {
     static func meant(_ variables: [String: String]) -> [String: String] {
         var meant = variables
         for (name, value) in variables where name.hasPrefix("MARTLET_") || name.hasPrefix("AWS_") {
-            var text = value.trimmingCharacters(in: .whitespacesAndNewlines)
-            if text.count > 1, let mark = text.first, "\"'".contains(mark), text.last == mark { text = String(text.dropFirst().dropLast()) }
-            meant[name] = text
+            meant[name] = name == password ? value.trimmingCharacters(in: .newlines) : bare(value)
         }
         return meant
+    }
+
+    /// A value without the white space and quotes around it.
+    package static func bare(_ value: String) -> String {
+        let text = value.trimmingCharacters(in: .whitespacesAndNewlines)
+        guard text.count > 1, let mark = text.first, "\"'".contains(mark), text.last == mark else { return text }
+        return String(text.dropFirst().dropLast())
     }
 }

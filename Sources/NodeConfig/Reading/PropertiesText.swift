@@ -52,6 +52,12 @@ enum PropertiesText {
         return entries
     }
 
+    /// An entry as a line, with its line break.
+    static func line(_ key: String, _ value: String) -> String {
+        let escapes: [Unicode.Scalar: String] = ["\\": "\\\\", "\n": "\\n", "\r": "\\r"]
+        return "\(key)=\(value.hasPrefix(" ") ? "\\" : "")\(value.unicodeScalars.map { escapes[$0] ?? String($0) }.joined())\n"
+    }
+
     private static func isBlank(_ character: Character) -> Bool { " \t\u{0C}".contains(character) }
 
     /// The key ends at the first unescaped `=`, `:` or white space.

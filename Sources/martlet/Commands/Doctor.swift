@@ -34,7 +34,7 @@ struct Doctor: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var options = try cluster.client()
+        var options = try await cluster.settledClient()
         let patience = min(options.requestTimeout, .seconds(5))
         options.connectTimeout = patience
         options.requestTimeout = patience

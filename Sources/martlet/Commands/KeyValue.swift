@@ -1,5 +1,6 @@
 import ArgumentParser
 import KafkaClient
+import NodeConfig
 
 /// `KEY=VALUE` as users write it. The value may hold `=` and may be empty.
 struct KeyValue: Hashable, ExpressibleByArgument {
@@ -13,5 +14,12 @@ struct KeyValue: Hashable, ExpressibleByArgument {
         value = String(parts[1])
     }
 
-    var change: ConfigChange { ConfigChange(key: key, value: value) }
+    /// As a change of a topic's or a node's setting. A duration or size with a unit becomes a plain number.
+    func change() throws -> ConfigChange {
+        do throws(ConfigurationError) {
+            return ConfigChange(key: key, value: try ValueWithUnit.plain(value, of: key))
+        } catch {
+            throw ValidationError("\(error)")
+        }
+    }
 }

@@ -3,27 +3,34 @@ import NodeConfig
 
 struct Settings: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List the settings of `martlet serve` with their descriptions, defaults and allowed values.",
+        abstract: "List the settings of nodes and topics, with their descriptions, defaults and allowed values.",
         discussion: """
             EXAMPLES
               martlet settings
               martlet settings retention
+              martlet settings --topic
               martlet settings max.connections --output json
             """)
 
     @Argument(help: "Only settings whose name or description contains all of these words.") var words: [String] = []
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Flag(name: [.long, .customLong("topics")], help: "Only topic settings.") var topic = false
+
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() throws {
-        let sections = SettingTable.sections().compactMap { section in
+        var all = topic ? [] : SettingTable.sections()
+        // Some node settings have the name of a topic setting. They come later, so that they win in a script that indexes by name.
+        all.insert(SettingTable.topics, at: topic ? 0 : 1)
+        let sections = all.compactMap { section in
             let found = section.settings.filter(isMeant)
             var matching = section
             matching.settings = found
             return found.isEmpty ? nil : matching
         }
         guard !sections.isEmpty else {
-            let near = Spelling.suggestion(for: words.joined(separator: "."), among: SettingTable.names)
+            let names = Set(SettingTable.topics.settings.map(\.name) + (topic ? [] : SettingTable.names)).sorted()
+            let near = Spelling.suggestion(for: words.joined(separator: "."), among: names)
             throw ConfigurationError("no setting matches \(words.joined(separator: " "))\(near)")
         }
         switch output {
@@ -48,10 +55,12 @@ struct Settings: ParsableCommand {
                 case .live: "dynamic"
                 case .ofNode: "dynamic only, per node"
                 case .ofCluster: "dynamic only, for the whole cluster"
+                case .ofTopic: "dynamic, per topic"
                 }
             let facts = ["default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, change]
             Console.line("    \(facts.compactMap { $0 }.joined(separator: "; "))")
             if setting.changes == .atStart || setting.changes == .live { Console.line("    \(setting.environment), \(setting.flag)") }
+            if setting.changes == .ofTopic { Console.line("    martlet topics alter TOPIC \(setting.flag)") }
             Console.line("")
         }
     }

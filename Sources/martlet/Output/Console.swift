@@ -26,12 +26,11 @@ enum Console {
         do {
             try FileHandle.standardOutput.write(contentsOf: bytes)
         } catch {
-            let cause = (error as NSError).userInfo[NSUnderlyingErrorKey] as? NSError
-            if cause?.code == Int(EPIPE) {
+            if ErrorText.systemCode(of: error) == EPIPE {
                 signal(SIGPIPE, SIG_DFL)
                 raise(SIGPIPE)
             }
-            note("standard output cannot be written: \(error)")
+            note("standard output cannot be written: \(ErrorText.cause(of: error))")
             exit(1)
         }
     }

@@ -16,7 +16,7 @@ struct AclsCommand: ParsableCommand {
               martlet acls explain alice read --topic orders
               martlet acls refused
             """,
-        subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self])
+        subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self], aliases: ["acl"])
 }
 
 /// An ACL in JSON output.

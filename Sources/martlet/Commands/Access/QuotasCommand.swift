@@ -17,7 +17,7 @@ struct QuotasCommand: ParsableCommand {
               martlet quotas remove --principal alice
               martlet quotas throttled
             """,
-        subcommands: [ListQuotas.self, SetQuotas.self, RemoveQuotas.self, ThrottledClients.self])
+        subcommands: [ListQuotas.self, SetQuotas.self, RemoveQuotas.self, ThrottledClients.self], aliases: ["quota"])
 }
 
 /// The options that select the entity to which a quota applies.

@@ -38,7 +38,7 @@ struct BenchCommit: AsyncParsableCommand {
         options.groupPrefix = groupPrefix
         options.threads = threads
         options.serverPID = serverPid
-        options.client = try cluster.client()
+        options.client = try await cluster.checkedClient()
         let report = try await CommitBench(options, bootstrap: try cluster.addresses()).run()
         try Console.json(report)
         if report.failed > 0 { throw ExitCode.failure }

@@ -43,7 +43,7 @@ struct BenchConsume: AsyncParsableCommand {
         options.verifies = verify
         options.threads = threads
         options.serverPID = serverPid
-        options.client = try cluster.client()
+        options.client = try await cluster.checkedClient()
         let report = try await ConsumeBench(options, bootstrap: try cluster.addresses()).run()
         try Console.json(report)
         if report.gaveUp || report.damagedBatches > 0 { throw ExitCode.failure }

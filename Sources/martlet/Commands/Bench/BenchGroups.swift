@@ -64,7 +64,7 @@ struct BenchGroups: AsyncParsableCommand {
         options.groupPrefix = groupPrefix
         options.threads = threads
         options.serverPID = serverPid
-        options.client = try cluster.client()
+        options.client = try await cluster.checkedClient()
         if let software = member.softwareNameAndVersion { options.client.software = software }
         try Console.json(try await GroupsBench(options, bootstrap: try cluster.addresses()).run())
     }

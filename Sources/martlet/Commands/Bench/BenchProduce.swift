@@ -62,7 +62,7 @@ struct BenchProduce: AsyncParsableCommand {
         options.threads = threads
         options.serverPID = serverPid
         options.probeDirectory = probeDir
-        options.client = try cluster.client()
+        options.client = try await cluster.checkedClient()
         let report = try await ProduceBench(options, bootstrap: try cluster.addresses()).run()
         try Console.json(report)
         if report.failedRecords > 0 { throw ExitCode.failure }

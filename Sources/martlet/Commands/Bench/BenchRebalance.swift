@@ -46,7 +46,7 @@ struct BenchRebalance: AsyncParsableCommand {
 
     func run() async throws {
         MemoryTuning.apply()
-        var client = try cluster.client()
+        var client = try await cluster.checkedClient()
         let software = member.softwareNameAndVersion
         if let stormMembers {
             var options = StormOptions()

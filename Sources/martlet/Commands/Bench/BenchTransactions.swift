@@ -43,7 +43,7 @@ struct BenchTransactions: AsyncParsableCommand {
         options.threads = threads
         options.probeDirectory = probeDir
         options.serverPID = serverPid
-        options.client = try cluster.client()
+        options.client = try await cluster.checkedClient()
         try Console.json(try await TransactionBench(options, bootstrap: try cluster.addresses()).run())
     }
 }

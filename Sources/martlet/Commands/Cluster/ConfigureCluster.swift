@@ -13,7 +13,7 @@ struct ConfigureCluster: AsyncParsableCommand {
 
             EXAMPLES
               martlet cluster configure
-              martlet cluster configure log.retention.ms=86400000 num.partitions=6
+              martlet cluster configure log.retention.ms=1d num.partitions=6
               martlet cluster configure --node 2 max.connections=5000
               martlet cluster configure --node 1 advertised.listeners=PLAINTEXT://localhost:32768
               martlet cluster configure --delete log.retention.ms
@@ -47,7 +47,7 @@ struct ConfigureCluster: AsyncParsableCommand {
 
     func run() async throws {
         let advertised = BrokerConfigs.advertisedListeners.name
-        let changes = (settings.map(\.change) + deleted.map { ConfigChange(key: $0, value: nil) }).map { change in
+        let changes = try (settings.map { try $0.change() } + deleted.map { ConfigChange(key: $0, value: nil) }).map { change in
             change.key == OwnKey.advertised.rawValue ? ConfigChange(key: advertised, value: change.value) : change
         }
         try Self.requireDynamic(changes.map(\.key))

@@ -44,7 +44,7 @@ struct RecoverGroups: AsyncParsableCommand {
     private static let coordinators = ["__consumer_offsets", "__transaction_state"]
 
     func run() async throws {
-        let options = try cluster.client()
+        let options = try await cluster.settledClient()
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
         let places: [Place]

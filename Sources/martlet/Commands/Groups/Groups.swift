@@ -20,5 +20,5 @@ struct Groups: ParsableCommand {
         subcommands: [
             ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, ShowOffsetHistory.self,
             UndoReset.self, ExportOffsets.self, ImportOffsets.self,
-        ])
+        ], aliases: ["group"])
 }

@@ -14,18 +14,21 @@ struct AlterTopic: AsyncParsableCommand {
             EXAMPLES
               martlet topics alter orders --partitions 12
               martlet topics alter orders --replication-factor 3 --dry-run
-              martlet topics alter orders --config retention.ms=86400000 --delete-config segment.bytes
+              martlet topics alter orders --config retention.ms=1d --delete-config segment.bytes
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
     @Argument(help: "The topic's name.") var name: String
 
-    @Option(help: "The new partition count; it cannot decrease. Keys may then map to different partitions.") var partitions: Int32?
+    @Option(name: .shortAndLong, help: "The new partition count; it cannot decrease. Keys may then map to different partitions.")
+    var partitions: Int32?
 
-    @Option(help: "The new replication factor.") var replicationFactor: Int16?
+    @Option(name: .shortAndLong, help: "The new replication factor.") var replicationFactor: Int16?
 
-    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may be repeated.", valueName: "key=value"))
+    @Option(
+        name: [.customShort("c"), .customLong("config")],
+        help: ArgumentHelp("A topic setting, such as retention.ms=7d or retention.bytes=1GiB; may be repeated.", valueName: "key=value"))
     var configs: [KeyValue] = []
 
     @Option(name: .customLong("delete-config"), help: ArgumentHelp("A setting to reset to its default.", valueName: "key"))
@@ -33,7 +36,7 @@ struct AlterTopic: AsyncParsableCommand {
 
     @OptionGroup var options: ReassignmentOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String
@@ -45,10 +48,12 @@ struct AlterTopic: AsyncParsableCommand {
         var dryRun: Bool?
     }
 
-    private var changes: [ConfigChange] { configs.map(\.change) + deletedConfigs.map { ConfigChange(key: $0, value: nil) } }
+    private func changes() throws -> [ConfigChange] {
+        try configs.map { try $0.change() } + deletedConfigs.map { ConfigChange(key: $0, value: nil) }
+    }
 
     func validate() throws {
-        if partitions == nil, replicationFactor == nil, changes.isEmpty {
+        if try changes().isEmpty, partitions == nil, replicationFactor == nil {
             throw ValidationError("nothing to change: name --partitions, --replication-factor, --config or --delete-config")
         }
         if let replicationFactor, replicationFactor < 1 {
@@ -58,7 +63,7 @@ struct AlterTopic: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            try await check(client)
+            do { try await check(client) } catch { throw TopicSetting.explained(error, keys: configs.map(\.key) + deletedConfigs) }
             let plan = try await plan(client)
             if !options.dryRun {
                 try await apply(plan, client)
@@ -90,6 +95,7 @@ struct AlterTopic: AsyncParsableCommand {
 
     /// Kafka's protocol has no request that applies these together. A step can still fail if the cluster changes in between.
     private func apply(_ checked: ReassignmentPlan?, _ client: KafkaClient) async throws {
+        let changes = try changes()
         var applied: [String] = []
         do {
             var plan = checked
@@ -111,6 +117,7 @@ struct AlterTopic: AsyncParsableCommand {
 
     /// Has the controller validate the partition count and the settings, including the user's ACLs.
     private func check(_ client: KafkaClient) async throws {
+        let changes = try changes()
         let increase = partitions.map { count in
             CreatePartitionsRequest.with { request in
                 request.validateOnly = true

@@ -11,36 +11,44 @@ struct CreateTopics: AsyncParsableCommand {
             EXAMPLES
               martlet topics create orders
               martlet topics create orders payments --partitions 6 --replication-factor 3
-              martlet topics create clicks --config retention.ms=3600000 --config compression.type=zstd
+              martlet topics create clicks --config retention.ms=1h --config compression.type=zstd
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
     @Argument(help: "Topic names.") var names: [String]
 
-    @Option(help: "Partitions per topic. Default: the cluster's num.partitions.") var partitions: Int32?
+    @Option(name: .shortAndLong, help: "Partitions per topic. Default: the cluster's num.partitions.") var partitions: Int32?
 
-    @Option(help: "The replication factor. Default: the cluster's default.replication.factor.") var replicationFactor: Int16?
+    @Option(name: .shortAndLong, help: "The replication factor. Default: the cluster's default.replication.factor.") var replicationFactor:
+        Int16?
 
-    @Option(name: .customLong("config"), help: ArgumentHelp("A setting; may be repeated.", valueName: "key=value"))
+    @Option(
+        name: [.customShort("c"), .customLong("config")],
+        help: ArgumentHelp("A topic setting, such as retention.ms=7d or retention.bytes=1GiB; may be repeated.", valueName: "key=value"))
     var configs: [KeyValue] = []
 
     @Flag(help: "Do not fail if a topic already exists.") var ifNotExists = false
 
     @Flag(help: "Only check whether the topics can be created.") var validateOnly = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String
         var created: Bool
     }
 
+    func validate() throws { for config in configs { _ = try config.change() } }
+
     func run() async throws {
+        do { try await create() } catch { throw TopicSetting.explained(error, keys: configs.map(\.key)) }
+    }
+
+    private func create() async throws {
+        let changes = try configs.map { try $0.change() }
         try await cluster.withClient { client in
-            let topics = names.map {
-                NewTopic(name: $0, partitions: partitions, replicationFactor: replicationFactor, configs: configs.map(\.change))
-            }
+            let topics = names.map { NewTopic(name: $0, partitions: partitions, replicationFactor: replicationFactor, configs: changes) }
             if topics.count > 1 { try await check(topics, client) }
             for (name, topic) in zip(names, topics) {
                 var isNew = true

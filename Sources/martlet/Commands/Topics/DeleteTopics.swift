@@ -18,7 +18,7 @@ struct DeleteTopics: AsyncParsableCommand {
 
     @Flag(help: "Do not fail if a topic does not exist.") var ifExists = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String

@@ -24,7 +24,7 @@ struct DescribeTopics: AsyncParsableCommand {
 
     @Flag(help: "Also show settings that have their default value.") var allConfigs = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Partition: Encodable {
         var partition: Int32
@@ -54,7 +54,7 @@ struct DescribeTopics: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             for name in names {
-                let topic = try await client.retrying { () async throws(KafkaClientError) in try await client.topic(name) }
+                let topic = try await TopicLookup.existing(name, client)
                 let configs = try await configs(of: name, client)
                 let contents = await TopicContents(of: [topic], client)
                 for problem in contents.problems { Console.note("\(name): \(problem)") }

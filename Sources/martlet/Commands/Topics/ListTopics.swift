@@ -14,7 +14,7 @@ struct ListTopics: AsyncParsableCommand {
 
     @Flag(help: "Also list internal topics.") var `internal` = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String

@@ -5,7 +5,7 @@ struct Topics: ParsableCommand {
         abstract: "Create, list, describe, alter, reassign and delete topics.",
         discussion: """
             EXAMPLES
-              martlet topics create orders --partitions 6 --config retention.ms=86400000
+              martlet topics create orders --partitions 6 --config retention.ms=1d
               martlet topics list
               martlet topics describe orders --output json
               martlet topics alter orders --partitions 12
@@ -15,5 +15,5 @@ struct Topics: ParsableCommand {
         subcommands: [
             CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, ReassignPartitions.self, ListReassignments.self,
             DeleteTopics.self,
-        ])
+        ], aliases: ["topic"])
 }

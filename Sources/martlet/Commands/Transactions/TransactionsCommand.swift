@@ -12,5 +12,5 @@ struct TransactionsCommand: ParsableCommand {
               martlet transactions abort payments-1
               martlet transactions abort --topic orders --partition 3
             """,
-        subcommands: [ListTransactions.self, DescribeTransactions.self, AbortTransactions.self])
+        subcommands: [ListTransactions.self, DescribeTransactions.self, AbortTransactions.self], aliases: ["transaction"])
 }

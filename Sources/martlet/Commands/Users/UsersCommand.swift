@@ -15,7 +15,7 @@ struct UsersCommand: ParsableCommand {
               martlet users list
               martlet users delete alice
             """,
-        subcommands: [ListUsers.self, SetUser.self, DeleteUser.self])
+        subcommands: [ListUsers.self, SetUser.self, DeleteUser.self], aliases: ["user"])
 }
 
 struct ListUsers: AsyncParsableCommand {

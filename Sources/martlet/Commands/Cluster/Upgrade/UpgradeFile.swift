@@ -63,8 +63,12 @@ struct UpgradeFile {
     }
 
     func append(_ entry: Entry) throws {
-        try handle.write(contentsOf: JSONEncoder().encode(entry) + Data("\n".utf8))
-        try handle.synchronize()
+        do {
+            try handle.write(contentsOf: JSONEncoder().encode(entry) + Data("\n".utf8))
+            try handle.synchronize()
+        } catch {
+            throw KafkaClientError.invalid("cannot write \(path) (--state-file): \(ErrorText.cause(of: error))")
+        }
     }
 
     func remove() throws { try FileManager.default.removeItem(atPath: path) }

@@ -28,7 +28,7 @@ struct ReassignPartitions: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The new replicas. The first is the preferred leader.", valueName: "node,...")) var replicas: NodeList?
 
-    @Option(help: "The new replication factor. The command chooses the nodes.") var replicationFactor: Int16?
+    @Option(name: .shortAndLong, help: "The new replication factor. The command chooses the nodes.") var replicationFactor: Int16?
 
     @Option(help: ArgumentHelp("Move the replicas that are on this node; needs --to.", valueName: "node")) var from: Int32?
 
@@ -38,7 +38,7 @@ struct ReassignPartitions: AsyncParsableCommand {
 
     @OptionGroup var options: ReassignmentOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct NodeList: ExpressibleByArgument {
         var nodes: [Int32]
