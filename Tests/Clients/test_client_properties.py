@@ -17,6 +17,8 @@ from harness.node import Node
 from harness.shell import Shell
 from harness.waiting import DEADLINE
 
+pytestmark = pytest.mark.computes
+
 PASSWORD = ' "ä\\b=#; '
 SCRAM = r"""
 # As Java reads it, with two levels of escapes.

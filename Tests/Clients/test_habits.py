@@ -14,6 +14,8 @@ from harness.ports import free_port
 from harness.shell import Shell
 from harness.waiting import DEADLINE
 
+pytestmark = pytest.mark.computes
+
 
 @pytest.fixture(scope="module")
 def peer_port() -> int:

@@ -62,7 +62,7 @@ package struct ClientPropertiesFile {
         properties.path = path
         (properties.usesSASL, properties.usesTLS) = try securityProtocol()
         for key in Key.allCases where properties.usesSASL || !Key.ofSASL.contains(key) {
-            let text = try value(key.rawValue) ?? value(Self.otherNames[key] ?? key.rawValue)
+            let text = try value(entries[key.rawValue] == nil ? Self.otherNames[key] ?? key.rawValue : key.rawValue)
             // An empty value means unset, but a store's password can be empty.
             properties[key] = text == "" && ![.trustStorePassword, .keyStorePassword, .hostNameCheck].contains(key) ? nil : text
         }
