@@ -75,6 +75,29 @@ import Testing
         #expect(away.machine.numbers == Array(0..<300))
     }
 
+    @Test func aFollowerWithoutFreeMemoryTakesAnUncommittedTailFromANewLeaderAtOnce() throws {
+        let nodes = try Self.trio(entriesMax: 5 * Self.entryBytes)
+        let (leader, follower) = (nodes[1], nodes[2])
+        let replica = try #require(follower.add(.firstPartition).replica)
+        let start = replica.raft.last
+        let (committed, term) = (start.index, Term(start.term.rawValue + 1))
+        func entries(_ numbers: ClosedRange<UInt64>, of term: Term) -> [LogEntry] {
+            numbers.map { LogEntry(index: LogIndex(committed.rawValue + $0), term: term, kind: .normal, payload: payload($0)) }
+        }
+        func deliver(_ entries: [LogEntry], in current: Term) {
+            let append = Append(previous: replica.raft.last, commit: committed, entries: entries)
+            let message = RaftMessage(from: leader.id, to: follower.id, term: current, kind: .append(append))
+            follower.core?.receive(PeerFrame(.bulk, messages: [PeerFrame.Message(group: .firstPartition, message: message)]))
+            follower.turn()
+        }
+        deliver(entries(1...10, of: term), in: term)
+        deliver(entries(11...50, of: term), in: term)
+        #expect(replica.last.rawValue == committed.rawValue + 11, "one at a time from the leader that proposed them")
+        let next = Term(term.rawValue + 1)
+        deliver(entries(12...50, of: term) + entries(51...60, of: next), in: next)
+        #expect(replica.last.rawValue == committed.rawValue + 51, "up to the new leader's first entry")
+    }
+
     @Test func aSmallPartOfAFrameDoesNotKeepAllOfItInMemory() throws {
         var frame = ByteBuffer(repeating: 1, count: 1 << 20)
         let parts = (0..<3).compactMap { _ in frame.readSlice(length: 100) }
