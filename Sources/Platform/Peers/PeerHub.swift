@@ -110,9 +110,11 @@ final class PeerHub {
 
     // MARK: Frames
 
-    /// Sends what has been queued since the last call.
+    /// Sends what has been queued since the last call, beginning with the control connections.
     func sendQueued() {
-        for key in outbox.takeFilled() { if let socket = open[key] { drain(socket, key) } }
+        let filled = outbox.takeFilled()
+        for key in filled where key.lane == .control { if let socket = open[key] { drain(socket, key) } }
+        for key in filled where key.lane != .control { if let socket = open[key] { drain(socket, key) } }
     }
 
     /// Sends queued frames when a socket has become writable.
@@ -123,9 +125,15 @@ final class PeerHub {
     }
 
     private func drain(_ socket: PeerSocket, _ key: PeerOutbox.Key) {
+        var hasSent = false
         while socket.isWritable {
             let frames = outbox.take(key, bytesMax: limits.socketBytesMax)
             if frames.isEmpty { break }
+            // A peer that reads fast keeps this loop going. A vote that was queued meanwhile waits for one round of it at most.
+            if hasSent, key.lane != .control {
+                for (key, socket) in open where key.lane == .control { drain(socket, key) }
+            }
+            hasSent = true
             for (frame, bytes) in frames {
                 if bytes <= limits.partBytes {
                     socket.write(.frame(frame))

@@ -2,6 +2,7 @@ import Environment
 import NIOCore
 import PeerProtocol
 import Replication
+import Synchronization
 import Testing
 
 @testable import Platform
@@ -39,6 +40,31 @@ import Testing
             return !heard.numbers.isEmpty
         }
         #expect(second.numbers(from: first.node, .forwarding).first == 1)
+        for peer in [first, second] { try await peer.mesh.stop() }
+    }
+
+    @Test func aVoteOvertakesTheForwardedBytesThatWereQueuedBeforeIt() async throws {
+        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
+        let loop = Mutex<(any EventLoop)?>(nil)
+        let first = try await TestPeer(1) { configuration in
+            configuration.features = features
+            configuration.started = { started in loop.withLock { $0 = started } }
+        }
+        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
+        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
+        try await second.wait(for: "the forwarding connection") { heard in
+            first.say(0..<1, .forwarding, to: second.node)
+            return !heard.numbers.isEmpty
+        }
+        // On the thread of the sockets, so that nothing is sent until both are queued.
+        let started = loop.withLock { $0 }
+        try await #require(started).submit {
+            first.say(1..<129, .forwarding, bytes: 64 << 10, to: second.node)
+            first.say(0..<1, .control, to: second.node)
+        }.get()
+        try await second.wait(for: "all frames") { $0.bytes == 8 << 20 && $0.numbers["1 control"] == [0] }
+        // The receiver reads 1 MiB from a connection at a time, and may begin twice with the other one.
+        #expect(second.now { $0.bytesBeforeControl } <= 2 << 20)
         for peer in [first, second] { try await peer.mesh.stop() }
     }
 

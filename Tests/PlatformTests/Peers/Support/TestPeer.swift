@@ -19,6 +19,8 @@ final class TestPeer: PeerEvents {
         /// The numbers of the notes that came, by peer and lane.
         var numbers: [String: [UInt64]] = [:]
         var bytes = 0
+        /// The value of `bytes` when the latest note on the control connection arrived.
+        var bytesBeforeControl = 0
         var logs: [String] = []
     }
 
@@ -88,6 +90,7 @@ final class TestPeer: PeerEvents {
         heard.value.withLock { heard in
             for case .request(let number, let bytes) in frame.notes {
                 heard.numbers["\(peer) \(frame.lane)", default: []].append(number)
+                if frame.lane == .control { heard.bytesBeforeControl = heard.bytes }
                 heard.bytes += bytes.readableBytes
             }
         }
