@@ -19,10 +19,10 @@ from harness.balancer import CONFIGURATION, Balancer, add_listeners, haproxy
 from harness.batches import batch
 from harness.certificates import Certificates
 from harness.cluster import Cluster
-from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, Load, SaramaLoad
+from harness.load import ConfluentLoad, IdempotentSaramaLoad, JavaLoad, KafkaPythonLoad, Load
 from harness.logins import SCRAM_256, Login
 from harness.members import Group
-from harness.node import NODES, ROOT, Node, free_ports
+from harness.node import NODES, ROOT, Node, binary, free_ports
 from harness.records import Record, fresh
 from harness.released import V0_2
 from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
@@ -174,13 +174,9 @@ PIPELINES: list[tuple[type[Load], int, str, dict[str, str]]] = [
     (JavaLoad, 3, "confluent", {"protocol": "consumer"}),
     (ConfluentLoad, 3, "java", {"protocol": "consumer"}),
     (KafkaPythonLoad, 3, "sarama", {}),
-    (SaramaLoad, 1, "kafka-python", {}),
+    (IdempotentSaramaLoad, 1, "kafka-python", {}),
 ]
-"""A producer, its topic's partitions, and the library and options of the group that consumes the topic.
-
-All producers but Sarama's are idempotent. After a lost response Sarama 1.22 resends the records in other batches, and its idempotent producer then fails
-for good with OUT_OF_ORDER_SEQUENCE_NUMBER, on a direct listener too.
-"""
+"""A producer, its topic's partitions, and the library and options of the group that consumes the topic. All producers are idempotent."""
 
 
 def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paused(balancer: Balancer) -> None:
@@ -286,6 +282,12 @@ def test_doctor_names_this_mode_when_an_ordinary_listener_is_behind_one_address(
             assert "single.address.listeners" in found["findings"][0]["advice"]
     finally:
         balancer.end()
+
+
+def test_a_node_cannot_have_the_id_of_the_single_broker(tmp_path: pathlib.Path) -> None:
+    arguments = ["--ephemeral", "--listen", "127.0.0.1:0", "--node-id", "1000000", "--set", "single.address.listeners=PLAINTEXT"]
+    done = subprocess.run([binary(), "serve", *arguments], cwd=tmp_path, capture_output=True, text=True, timeout=DEADLINE)
+    assert done.returncode != 0 and "node.id cannot be 1000000" in done.stderr, done.stderr
 
 
 def test_only_haproxy_may_send_proxy_headers_in_the_compose_deployment() -> None:

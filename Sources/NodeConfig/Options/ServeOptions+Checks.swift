@@ -23,6 +23,10 @@ extension ServeOptions {
             throw ConfigurationError(
                 "\(singleAddress.name) names \(name), but the listeners are \(listeners.map(\.name).joined(separator: ", "))")
         }
+        if node.id == .singleAddress, !singleAddress.value(in: node.settings).isEmpty {
+            throw ConfigurationError(
+                "node.id cannot be \(node.id): the listeners in \(singleAddress.name) present the whole cluster as the broker with that id")
+        }
         var sockets = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
         if let peers = try peerAddresses() { sockets.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
         for (index, socket) in sockets.enumerated() {

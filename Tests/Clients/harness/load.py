@@ -266,6 +266,15 @@ class SaramaLoad(LineLoad):
         return [program("sarama-client"), "produce", "-brokers", self.bootstrap, *flags, *secure]
 
 
+class IdempotentSaramaLoad(SaramaLoad):
+    """Sends one record at a time. Sarama 1.22 regroups the records that it resends, and its sequence numbers then match no earlier batch."""
+
+    exactly_once = True
+
+    def command(self) -> list[str]:
+        return [*super().command(), "-idempotent", "-one-at-a-time"]
+
+
 class KafkaGoLoad(LineLoad):
     """Not idempotent, and it is told no offsets."""
 

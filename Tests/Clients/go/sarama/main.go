@@ -119,6 +119,7 @@ func main() {
 	codec := flags.String("codec", "none", "none, gzip, snappy, lz4 or zstd")
 	acks := flags.Int("acks", -1, "0, 1 or -1")
 	idempotent := flags.Bool("idempotent", false, "idempotent producer")
+	oneAtATime := flags.Bool("one-at-a-time", false, "send a record only when the previous one has its result (produce)")
 	retries := flags.Int("retries", 3, "retries of the producer")
 	maxBytes := flags.Int("max-bytes", 1000000, "largest message the producer sends")
 	configs := flags.String("configs", "", "name=value,name=value")
@@ -168,7 +169,7 @@ func main() {
 
 	switch command {
 	case "produce":
-		produce(addresses, config, *topic, int32(*partition))
+		produce(addresses, config, *topic, int32(*partition), *oneAtATime)
 	case "consume":
 		consume(addresses, config, *topic, int32(*partition), *offset, *count, *timeout)
 	case "offset":
@@ -189,7 +190,7 @@ func main() {
 }
 
 // produce sends what standard input gives, and answers each record as it is acknowledged or refused.
-func produce(addresses []string, config *sarama.Config, topic string, partition int32) {
+func produce(addresses []string, config *sarama.Config, topic string, partition int32, oneAtATime bool) {
 	producer, err := sarama.NewAsyncProducer(addresses, config)
 	if err != nil {
 		fail(err)
@@ -198,7 +199,9 @@ func produce(addresses []string, config *sarama.Config, topic string, partition 
 	var lock sync.Mutex
 	writer := bufio.NewWriter(os.Stdout)
 	lines := json.NewEncoder(writer)
+	var pending sync.WaitGroup
 	say := func(a answer) {
+		defer pending.Done()
 		lock.Lock()
 		defer lock.Unlock()
 		_ = lines.Encode(a)
@@ -238,7 +241,11 @@ func produce(addresses []string, config *sarama.Config, topic string, partition 
 		if r.Timestamp != nil {
 			m.Timestamp = time.Unix(*r.Timestamp/1000, *r.Timestamp%1000*1000000)
 		}
+		pending.Add(1)
 		producer.Input() <- m
+		if oneAtATime {
+			pending.Wait()
+		}
 	}
 	producer.AsyncClose()
 	done.Wait()
