@@ -101,6 +101,11 @@ struct ConnectionTests {
         }
     }
 
+    @Test(arguments: [(0x4854_5450, "responded with HTTP"), (0x1503_0300, "uses TLS"), (-7, "(-7 is not a valid length)")])
+    func anErrorNamesTheProtocolThatResponded(firstBytes: Int, words: String) {
+        #expect("\(KafkaClientError.badAnswer(from: "a:1", to: .apiVersions, .invalidLength(firstBytes)))".contains(words))
+    }
+
     @Test func aClosedConnectionFailsWhatWaits() async throws {
         try await with { _, _ in
             .close

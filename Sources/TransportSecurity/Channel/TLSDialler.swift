@@ -20,14 +20,33 @@ public struct TLSDialler: Sendable {
 
     /// - Parameter password: that of `authorities`, if it is a PKCS#12 store.
     package init(authorities: String?, password: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
+        let identity = certificate.map { TLSFiles(certificate: $0, key: key ?? $0) }
+        try self.init(authorities: authorities, password: password, identity: identity, texts: [:], policy: nil, checksHostName: true)
+    }
+
+    /// - Parameters:
+    ///   - identity: the client certificate and its key; nil: none.
+    ///   - texts: PEM texts by name. A name that is in it stands for that text, not for a file.
+    ///   - policy: the TLS versions and cipher suites; nil: the library's.
+    ///   - checksHostName: if false, the server's certificate must still be issued by a trusted CA.
+    package init(
+        authorities: String?, password: String?, identity: TLSFiles?, texts: [String: String], policy: TLSPolicy?, checksHostName: Bool
+    ) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
-        if let authorities { configuration.trustRoots = .certificates(try TLSMaterial.authorities(authorities, password: password)) }
-        if let certificate { try Self.show(TLSFiles(certificate: certificate, key: key ?? certificate), by: &configuration) }
+        configuration.certificateVerification = checksHostName ? .fullVerification : .noHostnameVerification
+        if let authorities {
+            configuration.trustRoots = .certificates(try TLSMaterial.authorities(authorities, password: password, texts: texts))
+        }
+        if let identity { try Self.show(identity, texts: texts, by: &configuration) }
+        policy?.apply(to: &configuration)
         do {
             try self.init(configuration)
         } catch {
-            throw TLSProblem("\(certificate ?? authorities ?? "the system trust store") cannot be used: \(error)")
+            if let identity, (error as? NIOSSLError) == .failedToLoadPrivateKey {
+                throw TLSProblem("\(identity.key) is not the key of the certificate in \(identity.certificate)")
+            }
+            throw TLSProblem("\(identity?.certificate ?? authorities ?? "the system trust store") cannot be used: \(error)")
         }
     }
 
@@ -36,8 +55,9 @@ public struct TLSDialler: Sendable {
         self.configuration = configuration
     }
 
-    private static func show(_ files: TLSFiles, by configuration: inout TLSConfiguration) throws(TLSProblem) {
-        let (chain, key) = try TLSMaterial.identity(files)
+    private static func show(_ files: TLSFiles, texts: [String: String] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)
+    {
+        let (chain, key) = try TLSMaterial.identity(files, texts: texts)
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = .privateKey(key)
     }

@@ -31,9 +31,7 @@ struct TLSMaterial: Sendable {
     func context(_ policy: TLSPolicy) throws(TLSProblem) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-        configuration.minimumTLSVersion = policy.versions.lowerBound.value
-        configuration.maximumTLSVersion = policy.versions.upperBound.value
-        configuration.cipherSuiteValues = policy.suites.map(\.value)
+        policy.apply(to: &configuration)
         // Do not wait long for the peer's close_notify.
         configuration.shutdownTimeout = .seconds(1)
         if policy.peerCertificate != .none {
@@ -55,9 +53,12 @@ struct TLSMaterial: Sendable {
     // MARK: Reading
 
     /// The node's own certificate with its issuers, and its key. A PKCS#12 store holds both.
-    static func identity(_ files: TLSFiles) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
-        let (path, bytes) = (files.certificate, try read(files.certificate))
-        guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files)) }
+    /// - Parameter texts: PEM texts by name. A name that is in it stands for that text, not for a file.
+    static func identity(
+        _ files: TLSFiles, texts: [String: String] = [:]
+    ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
+        let (path, bytes) = (files.certificate, try read(files.certificate, texts))
+        guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files, texts)) }
         let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword)
         let identity = try PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword)
         let chain = try certificates(inDER: identity.chain, path)
@@ -69,8 +70,8 @@ struct TLSMaterial: Sendable {
     }
 
     /// The trusted CAs in a PEM file or PKCS#12 store.
-    static func authorities(_ path: String, password: String?) throws(TLSProblem) -> [NIOSSLCertificate] {
-        let bytes = try read(path)
+    static func authorities(_ path: String, password: String?, texts: [String: String] = [:]) throws(TLSProblem) -> [NIOSSLCertificate] {
+        let bytes = try read(path, texts)
         guard PKCS12Store.isOne(bytes) else { return try certificates(inPEM: bytes, path) }
         let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, isOfTrustStore: true))
         return try certificates(inDER: store.trusted, path)
@@ -108,8 +109,8 @@ struct TLSMaterial: Sendable {
         return details
     }
 
-    private static func key(_ files: TLSFiles) throws(TLSProblem) -> NIOSSLPrivateKey {
-        let bytes = try read(files.key)
+    private static func key(_ files: TLSFiles, _ texts: [String: String]) throws(TLSProblem) -> NIOSSLPrivateKey {
+        let bytes = try read(files.key, texts)
         do {
             // Always pass a callback. Without one, the library prompts for a password on the terminal.
             return try NIOSSLPrivateKey(bytes: PEMText.plain(bytes), format: .pem) { $0(Array((files.keyPassword ?? "").utf8)) }
@@ -138,7 +139,8 @@ struct TLSMaterial: Sendable {
     /// More than any certificate file has.
     private static let bytesMax = 16 << 20
 
-    private static func read(_ path: String) throws(TLSProblem) -> [UInt8] {
+    private static func read(_ path: String, _ texts: [String: String]) throws(TLSProblem) -> [UInt8] {
+        if let text = texts[path] { return Array(text.utf8) }
         guard let file = fopen(path, "re") else { throw TLSProblem("\(path) cannot be read: \(String(cString: strerror(errno)))") }
         defer { fclose(file) }
         var bytes: [UInt8] = []

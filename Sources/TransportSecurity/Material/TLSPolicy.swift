@@ -37,4 +37,11 @@ public struct TLSPolicy: Hashable, Sendable {
         self.suites = suites
         self.peerCertificate = peerCertificate
     }
+
+    /// Sets the versions and the cipher suites.
+    func apply(to configuration: inout TLSConfiguration) {
+        configuration.minimumTLSVersion = versions.lowerBound.value
+        configuration.maximumTLSVersion = versions.upperBound.value
+        configuration.cipherSuiteValues = suites.map(\.value)
+    }
 }
