@@ -1,0 +1,142 @@
+package import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+/// Deletes the oldest records of partitions by advancing their log start offsets (KIP-107). Planning changes nothing.
+package struct RecordDeletion: Sendable {
+    /// Which records are deleted.
+    package enum Bound: Equatable, Sendable {
+        /// Those before this offset.
+        case offset(Int64)
+        /// Those before the first record of this time or later, in milliseconds since the epoch.
+        case time(Int64)
+        /// Those that exist when the deletion is planned.
+        case all
+    }
+
+    package struct Partition: Encodable, Sendable {
+        package var topic: String
+        package var partition: Int32
+        /// The log start offset and the log end offset when the deletion was planned.
+        package var start: Int64
+        package var end: Int64
+        /// The first offset to keep. It equals `start` if there is nothing to delete.
+        package var before: Int64
+        /// The log start offset that the leader reported after the deletion; nil until then.
+        package var newStart: Int64?
+        /// Why the deletion failed.
+        package var error: String?
+
+        package var place: TopicPartition { TopicPartition(topic, partition) }
+    }
+
+    /// Sorted by topic and partition.
+    package private(set) var partitions: [Partition] = []
+
+    /// The partitions in which ``apply(_:)`` failed.
+    package var failures: [Partition] { partitions.filter { $0.error != nil } }
+
+    /// - Throws: if a partition does not exist, a topic is only compacted, or an offset is past the end of a partition.
+    package init(of places: [TopicPartition], before bound: Bound, _ client: KafkaClient) async throws(KafkaClientError) {
+        let places = Set(places).sorted()
+        let starts = try await client.offsets(of: .earliest, in: places)
+        // Look up the ends before the time, so that a record which arrives in between is never deleted.
+        let ends = try await client.offsets(of: .latest, in: places)
+        var times: [TopicPartition: Int64] = [:]
+        if case .time(let time) = bound { times = try await client.offsets(of: .timestamp(max(time, 0)), in: places) }
+        for place in places {
+            guard let start = starts[place], let end = ends[place] else { throw .invalid("partition \(place) does not exist") }
+            var before = end
+            if let found = times[place], found >= 0 { before = min(found, end) }
+            if case .offset(let offset) = bound { before = offset }
+            guard before <= end else {
+                throw .invalid("offset \(before) is past the end of partition \(place), which is \(end): nothing was deleted")
+            }
+            partitions.append(Partition(topic: place.topic, partition: place.partition, start: start, end: end, before: max(before, start)))
+        }
+        for topic in Set(places.map(\.topic)).sorted() { try await Self.requireDeletePolicy(topic, client) }
+    }
+
+    private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {
+        let policy: String?
+        do throws(KafkaClientError) {
+            policy = try await client.topicConfigs(topic).first { $0.name == "cleanup.policy" }?.value
+        } catch {
+            // Deleting needs no permission to read the settings, and the leader checks the policy too.
+            guard error.code == .topicAuthorizationFailed else { throw error }
+            return
+        }
+        guard let policy, policy.contains("compact"), !policy.contains("delete") else { return }
+        throw .invalid(
+            "topic \(topic) is only compacted, so its records cannot be deleted by offset: produce tombstones, or set "
+                + "cleanup.policy=compact,delete, which also applies retention")
+    }
+
+    /// Deletes the planned records. Afterwards each partition has either `newStart` or `error`; one that fails does not stop the others.
+    package mutating func apply(_ client: KafkaClient) async {
+        var open: [TopicPartition: Int64] = [:]
+        for row in partitions where row.before > row.start { open[row.place] = row.before }
+        var results: [TopicPartition: Result<Int64, KafkaClientError>] = [:]
+        var lastError: KafkaClientError?
+        do throws(KafkaClientError) {
+            // Repeating a deletion is harmless, because the offsets are fixed.
+            try await client.retrying { () async throws(KafkaClientError) in
+                var retriable: KafkaClientError?
+                for (place, result) in try await Self.attempt(open, client).sorted(by: { $0.key < $1.key }) {
+                    results[place] = result
+                    if case .failure(let error) = result, error.isRetriable { retriable = retriable ?? error } else { open[place] = nil }
+                }
+                if let retriable { throw retriable }
+            }
+        } catch {
+            lastError = error
+        }
+        for (index, row) in partitions.enumerated() {
+            let unsent: Result<Int64, KafkaClientError> = .failure(lastError ?? .invalid("the leader did not report a result"))
+            switch row.before > row.start ? results[row.place] ?? unsent : .success(row.start) {
+            case .success(let start): partitions[index].newStart = start
+            case .failure(let error):
+                partitions[index].error = "\(error)" + (error.isRetriable ? "; the records may be deleted anyway" : "")
+            }
+        }
+    }
+
+    /// Sends one request to each leader.
+    private static func attempt(
+        _ offsets: [TopicPartition: Int64], _ client: KafkaClient
+    ) async throws(KafkaClientError) -> [TopicPartition: Result<Int64, KafkaClientError>] {
+        if offsets.isEmpty { return [:] }
+        var results: [TopicPartition: Result<Int64, KafkaClientError>] = [:]
+        for place in offsets.keys { results[place] = .failure(.refused(.leaderNotAvailable, about: "partition \(place)", detail: nil)) }
+        var requests: [Int32: DeleteRecordsRequest] = [:]
+        for topic in try await client.cluster(topics: Set(offsets.keys.map(\.topic)).sorted()).topics {
+            for (leader, led) in Dictionary(grouping: topic.partitions, by: \.leader) where leader >= 0 {
+                var asked = DeleteRecordsRequest.DeleteRecordsTopic()
+                asked.name = topic.name
+                for partition in led {
+                    guard let offset = offsets[TopicPartition(topic.name, partition.index)] else { continue }
+                    asked.partitions.append(.with { ($0.partitionIndex, $0.offset) = (partition.index, offset) })
+                }
+                if !asked.partitions.isEmpty { requests[leader, default: DeleteRecordsRequest()].topics.append(asked) }
+            }
+        }
+        for (leader, var request) in requests.sorted(by: { $0.key < $1.key }) {
+            request.timeoutMs = Int32(clamping: Int64(client.options.requestTimeout / .milliseconds(1)))
+            do throws(KafkaClientError) {
+                for topic in try await client.send(request, to: .node(leader)).topics {
+                    for partition in topic.partitions {
+                        let (place, code) = (TopicPartition(topic.name, partition.partitionIndex), partition.errorCode)
+                        results[place] =
+                            code.isNone
+                            ? .success(partition.lowWatermark) : .failure(.refused(code, about: "partition \(place)", detail: nil))
+                    }
+                }
+            } catch {
+                for topic in request.topics {
+                    for partition in topic.partitions { results[TopicPartition(topic.name, partition.partitionIndex)] = .failure(error) }
+                }
+            }
+        }
+        return results
+    }
+}
