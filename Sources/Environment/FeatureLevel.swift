@@ -60,4 +60,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let consumerProtocol = FeatureLevel(10)
     /// The group coordinator keeps a history of committed offsets.
     public static let offsetHistory = FeatureLevel(10)
+    /// Every node opens segment files on demand, so its open file limit does not limit the partitions.
+    public static let filesOnDemand = FeatureLevel(10)
 }

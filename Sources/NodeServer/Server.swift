@@ -74,7 +74,7 @@ package struct Server {
         for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
         if filesMax < Self.filesWanted {
             logger.warning(
-                "this process may open only \(filesMax) files and sockets, and needs one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
+                "this process may open only \(filesMax) files and sockets, and needs one for each connection: raise the limit (ulimit -n, LimitNOFILE)"
             )
         }
         #if MARTLET_UNOPTIMISED
@@ -84,9 +84,10 @@ package struct Server {
         var configuration = options.node
         configuration.release = Release.version
         configuration.settings.merge(options.describedSettings) { own, _ in own }
-        // An ephemeral node keeps all files of a partition open.
-        let filesPerPartition = options.isEphemeral ? 8 : 2
-        configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / filesPerPartition)
+        configuration.limits.metadata.processFilesMax = filesMax
+        configuration.limits.metadata.isEphemeral = options.isEphemeral
+        configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, filesMax / 2)
+        configuration.limits.recordLog.descriptorsMax = OpenFiles.unreserved(of: filesMax)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())

@@ -42,7 +42,7 @@ extension MetadataImage {
         let replicas =
             topic.assignments.isEmpty
             ? try placed(topic, defaults: defaults, limits: limits, partitionsLeft: partitionsLeft) : try assigned(topic)
-        guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionsMax else {
+        guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionLimit(at: featureLevel).count else {
             throw tooMany(replicas.count, limits)
         }
         partitionsLeft -= replicas.count
@@ -56,10 +56,7 @@ extension MetadataImage {
     func group(after position: Int) -> RaftGroupID { RaftGroupID(nextGroup.rawValue + UInt64(position)) }
 
     func tooMany(_ count: Int, _ limits: MetadataLimits) -> OperationError {
-        OperationError(
-            .limitExceeded,
-            "\(count) more partitions are too many: a request may create at most \(limits.partitionsPerRequestMax), and the "
-                + "cluster, which has \(partitionCount), may have at most \(limits.partitionsMax)")
+        OperationError(.limitExceeded, limits.refusal(ofPartitions: count, beside: partitionCount, at: featureLevel))
     }
 
     // MARK: - Replicas

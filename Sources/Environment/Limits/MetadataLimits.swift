@@ -1,7 +1,10 @@
 public struct MetadataLimits: Sendable {
-    /// Partitions in the cluster, or half of the node's open file limit if that is less, because each partition needs a file. At the limit
-    /// new topics and partitions are rejected (`POLICY_VIOLATION`).
+    /// Partitions in the cluster. At the limit new topics and partitions are rejected (`POLICY_VIOLATION`).
     public var partitionsMax = 200_000
+    /// The process's limit on open files. It limits the partitions of nodes that keep all their files open.
+    public var processFilesMax = Int.max
+    /// Whether the node's files have no names, so that it cannot close them.
+    public var isEphemeral = false
     /// Partitions that one request may create. More are rejected (`POLICY_VIOLATION`), so that a request's entries and the log stay small.
     public var partitionsPerRequestMax = 10_000
     /// The longest that a request waits for the partitions that it created to have leaders, regardless of its own timeout. Then it returns
@@ -29,4 +32,26 @@ public struct MetadataLimits: Sendable {
     public var describedPartitionsMax = 2000
 
     public init() {}
+
+    /// How many partitions the cluster may have, and what to change to get more.
+    public func partitionLimit(at level: FeatureLevel) -> (count: Int, remedy: String) {
+        let raise = "raise the open file limit of \(processFilesMax) (ulimit -n, LimitNOFILE)"
+        if isEphemeral, processFilesMax / 8 < partitionsMax {
+            return (processFilesMax / 8, "\(raise), because an ephemeral node keeps all files open")
+        }
+        if level < FeatureLevel.filesOnDemand, processFilesMax / 2 < partitionsMax {
+            return (processFilesMax / 2, "upgrade all nodes or \(raise), because older releases keep a file open for each partition")
+        }
+        return (partitionsMax, "raise `limits.metadata.partitions-max`")
+    }
+
+    /// Names the limit that rejects `count` new partitions in a cluster that has `existing` ones.
+    public func refusal(ofPartitions count: Int, beside existing: Int, at level: FeatureLevel) -> String {
+        let limit = partitionLimit(at: level)
+        let cause =
+            count > limit.count - existing
+            ? "the cluster has \(existing) and may have at most \(limit.count); delete unused topics, or \(limit.remedy)"
+            : "a request may create at most \(partitionsPerRequestMax) (`limits.metadata.partitions-per-request-max`)"
+        return "\(count) more partitions are too many: \(cause)"
+    }
 }

@@ -12,6 +12,11 @@ public struct RecordLogLimits: Sendable {
     /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
     /// index next to each segment.
     public var abortedPerSegment = 10_000
+    /// Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that has not
+    /// been written recently, and opens it again on demand.
+    public var openFilesMax = 100_000
+    /// Descriptors that the process may use before segment files make room for connections. The server derives it from its open file limit.
+    public var descriptorsMax = Int.max
 
     /// Time between two looks for segments that retention takes (Kafka: `log.retention.check.interval.ms`). On a disk below its reserve
     /// they are looked for every ten seconds.

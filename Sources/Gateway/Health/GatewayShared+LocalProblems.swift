@@ -116,11 +116,9 @@ extension GatewayShared {
         let now = environment.clock.wallTime
         // Expired tokens make room for new ones.
         let tokens = image.tokens.count < MetadataImage.tokensMax ? 0 : image.tokens.inOrder.count { $0.value.expires >= now }
+        let partitions = limits.metadata.partitionLimit(at: image.featureLevel)
         let tables: [(what: String, count: Int, max: Int, remedy: String)] = [
-            (
-                "partitions", image.partitionCount, limits.metadata.partitionsMax,
-                "delete unused topics, or raise `limits.metadata.partitions-max` and the open file limit"
-            ),
+            ("partitions", image.partitionCount, partitions.count, "delete unused topics, or \(partitions.remedy)"),
             ("ACLs", image.rules.count, MetadataImage.rulesMax, "delete unused ACLs, or replace them with prefixed ones"),
             ("users", image.users.count, MetadataImage.usersMax, "delete unused users"),
             ("quota entities", image.quotas.count, MetadataImage.quotasMax, "delete unused quotas, or replace them with a default"),

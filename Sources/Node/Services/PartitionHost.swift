@@ -21,6 +21,7 @@ final class PartitionHost: CoreService {
     private let selfRepair: SelfRepair
     private let leftovers: LeftoverCleaner
     private let archive: ArchiveUploader
+    private let openSegments: OpenSegments
     private var staleFiles: [RaftGroupID: StaleFiles] = [:]
     /// The bytes of the newest records that each partition may keep in memory.
     private var tailShare = 0
@@ -35,6 +36,7 @@ final class PartitionHost: CoreService {
         self.selfRepair = selfRepair
         self.leftovers = leftovers
         self.archive = archive
+        openSegments = OpenSegments(context.node.configuration.limits.recordLog, sharedBy: context.environment.cores.coreCount)
     }
 
     static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
@@ -161,6 +163,7 @@ final class PartitionHost: CoreService {
             // The journal always knows a live replica, so an earlier replica left these files. `openMissing` removes them first.
             return context.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
         }
+        opened.log.openSegments = openSegments
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
         if opened.applied != .none {

@@ -260,8 +260,7 @@ extension LimitKeys {
         it returns without them.
         """,
         "limits.metadata.partitions-max": """
-        Partitions in the cluster, or half of the node's open file limit if that is less, because each partition needs a file. \
-        At the limit new topics and partitions are rejected (`POLICY_VIOLATION`).
+        Partitions in the cluster. At the limit new topics and partitions are rejected (`POLICY_VIOLATION`).
         """,
         "limits.metadata.partitions-per-request-max": """
         Partitions that one request may create. More are rejected (`POLICY_VIOLATION`), so that a request's entries and the log \
@@ -288,6 +287,10 @@ extension LimitKeys {
         "limits.record-log.node-tail-bytes-max": """
         Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to \
         its share of this.
+        """,
+        "limits.record-log.open-files-max": """
+        Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that \
+        has not been written recently, and opens it again on demand.
         """,
         "limits.record-log.producers-max": """
         Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the \

@@ -42,6 +42,7 @@ package enum LimitKeys {
         "limits.record-log.node-tail-bytes-max": .bytes(\.recordLog.nodeTailBytesMax),
         "limits.record-log.search-bytes-max": .bytes(\.recordLog.searchBytesMax),
         "limits.record-log.aborted-per-segment": .count(\.recordLog.abortedPerSegment),
+        "limits.record-log.open-files-max": .count(\.recordLog.openFilesMax),
         "limits.record-log.producers-max": .count(\.recordLog.producersMax),
         "limits.scrub.bytes-per-second": .bytes(\.scrub.bytesPerSecond),
         "limits.scrub.interval-ms": .duration(\.scrub.interval),

@@ -16,16 +16,18 @@ package enum OpenFiles {
 
     /// Bounds the descriptors that are reserved for the node's files, peers and operators, and denied to clients. The reserve is an eighth
     /// of the limit, clamped to this range, and at most half of the limit.
-    private static let kept: ClosedRange<UInt> = 128...1024
+    private static let kept: ClosedRange<Int> = 128...1024
+
+    /// The descriptors that clients and cached segment files may use.
+    package static func unreserved(of limit: Int) -> Int { limit - min(limit / 2, max(kept.lowerBound, min(limit / 8, kept.upperBound))) }
 
     /// Checks whether a client connection has taken a reserved descriptor.
     /// - Returns: the limit on open files if it has; nil otherwise.
     package static func shortage(for connection: any Channel) throws -> Int? {
-        let limit = UInt(limit().rlim_cur)
+        let limit = Int(clamping: limit().rlim_cur)
         // The kernel assigns the lowest free descriptor, so its number shows how many are in use.
         let number = try connection.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 } ?? 0
-        let own = min(limit / 2, max(kept.lowerBound, min(limit / 8, kept.upperBound)))
-        return UInt(number) >= limit - own ? Int(clamping: limit) : nil
+        return Int(number) >= unreserved(of: limit) ? limit : nil
     }
 
     private static let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)

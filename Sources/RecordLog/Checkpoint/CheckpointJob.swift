@@ -9,7 +9,7 @@ package struct CheckpointJob: Sendable {
     let disk: any Disk
     let directory: String
     /// Dirty segment files.
-    var files: [any DiskFile] = []
+    var files: [DirtySegment] = []
     var manifest: [UInt8] = []
     /// Segments whose index files must be written. An incomplete index is completed first.
     var unindexed: [SegmentReader] = []

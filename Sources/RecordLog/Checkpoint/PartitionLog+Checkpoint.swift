@@ -19,7 +19,7 @@ extension PartitionLog {
             disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable,
             mutant: configuration.mutant)
         for segment in segments {
-            if segment.isDirty { job.files.append(try file(of: segment)) }
+            if segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
             job.sizes.append((segment.id, segment.size))
             // Skip a clean segment whose index is not loaded: it has an index file already, or is not being read.
             if segment.index != nil || segment.isDirty, wantsIndexFile(segment) { job.unindexed.append(SegmentReader(segment, of: self)) }

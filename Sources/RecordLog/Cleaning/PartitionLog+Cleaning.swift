@@ -95,7 +95,7 @@ extension PartitionLog {
         if let entry = group.entry {
             let segment = Segment(entry)
             segment.index = group.index
-            segment.file = group.file
+            segment.keep(group.file, in: openSegments)
             segment.mayHaveIndexFile = false
             next = [segment]
         }

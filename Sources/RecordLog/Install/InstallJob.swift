@@ -12,7 +12,7 @@ package struct InstallJob: Sendable {
     let directory: String
     /// The directory of the staged log.
     let stage: String
-    var files: [any DiskFile] = []
+    var files: [DirtySegment] = []
     /// The staged segments to move into the partition's directory.
     var moves: [SegmentID] = []
     /// The generation that they get, so that their file names differ from those of the segments that they replace.

@@ -24,8 +24,8 @@ extension PartitionLog {
         var job = InstallJob(
             disk: disk, directory: directory, stage: stage.directory, isFirst: !isDirectoryDurable, mutant: configuration.mutant)
         let kept = segments.filter { !snapshot.drops($0) }
-        for segment in kept where segment.isDirty { job.files.append(try file(of: segment)) }
-        for segment in stage.segments where segment.isDirty { job.files.append(try stage.file(of: segment)) }
+        for segment in kept where segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
+        for segment in stage.segments where segment.isDirty { job.files.append(try DirtySegment(segment, of: stage)) }
         job.moves = stage.segments.map(\.id)
         job.obsolete = obsolete + segments.filter(snapshot.drops).map(\.id)
         if snapshot.replacesRecords { job.generation = job.obsolete.map { $0.generation + 1 }.max() ?? 0 }

@@ -117,7 +117,7 @@ extension PartitionLog {
             hasDirectory = true
             let file = try disk.open(path(SegmentFiles.log(segment.id)), .create)
             if try file.size() > 0 { try file.truncate(to: 0) }
-            segment.file = file
+            segment.keep(file, in: openSegments)
             return file
         }
     }

@@ -13,6 +13,8 @@ package final class PartitionLog {
     package var configuration: LogConfiguration
 
     let disk: any Disk
+    /// Limits the open files of the core's logs; nil for no limit.
+    package var openSegments: OpenSegments?
     /// Relative to the data directory.
     package let directory: String
     /// In offset order. The last one is the active segment. Empty while the log has no records.
@@ -114,7 +116,7 @@ package final class PartitionLog {
         if let file = segment.file { return file }
         let path = path(SegmentFiles.log(segment.id))
         let file = try onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
-        segment.file = file
+        segment.keep(file, in: openSegments)
         if segment !== segments.last { releaseAllBut(segment) }
         return file
     }
@@ -124,12 +126,9 @@ package final class PartitionLog {
         var open = 0
         for segment in segments.reversed() where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {
             open += 1
-            if open >= Self.sealedFilesOpenMax { segment.release() }
+            if open >= Segment.sealedFilesOpenMax { segment.release() }
         }
     }
-
-    /// Sealed segments kept open per partition. At the limit the oldest is closed.
-    static let sealedFilesOpenMax = 3
 }
 
 /// The settings of a partition's log. They may change while the log is open.

@@ -22,7 +22,7 @@ extension PartitionLog {
     func adopt(_ reader: SegmentReader) {
         guard let segment = segment(reader.id) else { return }
         if segment.file == nil, let file = reader.file {
-            segment.file = file
+            segment.keep(file, in: openSegments)
             if segment !== segments.last { releaseAllBut(segment) }
         }
         // Appends may have extended the segment's own index meanwhile.

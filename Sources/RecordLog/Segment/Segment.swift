@@ -16,8 +16,14 @@ final class Segment {
     var maxTimestamp: Int64 = -1
     /// The base offset of the first batch that has `maxTimestamp`.
     var maxTimestampOffset: Int64 = -1
-    /// Open while in use or dirty. The kernel reports a failed write-back only to descriptors that were open at the time.
+    /// Open while in use or dirty, unless ``OpenSegments`` has evicted it. Set it with ``keep(_:in:)``.
     var file: (any DiskFile)?
+    /// The bytes below this size may have been written back while the file was closed. Unbounded from an eviction until the file is opened.
+    private(set) var unwatchedSize: Int64 = 0
+    /// Whether the segment has a slot in ``OpenSegments``.
+    var isInRing = false
+    /// Whether a batch was appended since ``OpenSegments`` last passed the segment.
+    var wasWritten = false
     /// Loaded on demand. It may not cover the latest appends.
     var index: SegmentIndex?
     /// Bytes of the segment that the index file is known to cover.
@@ -38,6 +44,22 @@ final class Segment {
     var baseOffset: Int64 { id.baseOffset }
 
     var isDirty: Bool { size > durableSize }
+
+    /// Holds a file that was just opened.
+    /// - Parameter open: nil if the open files are not limited.
+    func keep(_ file: (any DiskFile)?, in open: OpenSegments?) {
+        guard let file else { return }
+        self.file = file
+        unwatchedSize = min(unwatchedSize, size)
+        open?.add(self)
+    }
+
+    /// Closes the file, even if it is dirty: see ``DirtySegment``. An append that has written to it may still increase the size.
+    func evict() {
+        guard file != nil else { return }
+        unwatchedSize = .max
+        if isDirty { file = nil } else { release() }
+    }
 
     /// Whether a batch has to go into a new segment (Kafka: `LogSegment.shouldRoll`), once this one has `size` bytes.
     func mustRoll(
@@ -63,6 +85,7 @@ final class Segment {
             index?.note(relativeOffset: batch.baseOffset - baseOffset, size: batchSize, maxTimestamp: batch.maxTimestamp)
         }
         size += Int64(batchSize)
+        wasWritten = true
         endOffset = batch.lastOffset + 1
     }
 }
@@ -70,6 +93,9 @@ final class Segment {
 extension Segment {
     /// The active segment's index file is rewritten when it lags by this many bytes. This bounds the scan that completes the index.
     static let indexFileLagMax: Int64 = 4 << 20
+
+    /// Sealed segments kept open per partition. At the limit the oldest is closed.
+    static let sealedFilesOpenMax = 3
 
     /// Closes the file, and drops the index if it is cheap to reload.
     func release() {

@@ -1,0 +1,40 @@
+import Environment
+
+/// A segment that a checkpoint must sync. Created on the partition's core, and synced on a worker thread.
+///
+/// Linux reports a failed write-back to a descriptor that is opened later, unless it has dropped the inode from memory in between. It then
+/// has dropped the file's pages too, so reading the bytes shows whether the disk has them. Bytes whose file was closed before they were
+/// synced are therefore verified after the sync.
+struct DirtySegment: Sendable {
+    private enum Source {
+        /// The file has been open since the first unsynced write.
+        case open(any DiskFile)
+        case evicted(SegmentReader, unsyncedFrom: Int64)
+    }
+
+    private let source: Source
+
+    init(_ segment: Segment, of log: PartitionLog) throws(RecordLogError) {
+        source =
+            segment.unwatchedSize > segment.durableSize
+            ? .evicted(SegmentReader(segment, of: log), unsyncedFrom: segment.durableSize) : .open(try log.file(of: segment))
+    }
+
+    /// Blocks.
+    /// - Throws: ``DiskError/Kind/syncFailed`` if unsynced bytes are lost. The node then stops, and replays them from the journal.
+    func sync() throws(DiskError) {
+        switch source {
+        case .open(let file): try file.sync()
+        case .evicted(var reader, let position):
+            do throws(RecordLogError) {
+                let file = try reader.openCompleteFile()
+                try onDisk { () throws(DiskError) in try file.sync() }
+                var verifier = BatchVerifier(file, of: reader, from: position, offset: reader.baseOffset, bytes: reader.size - position)
+                try verifier.verify(upTo: reader.size)
+            } catch {
+                if case .disk(let failure) = error, error.damagedFile == nil { throw failure }
+                throw DiskError(.syncFailed, operation: "verify (\(error))", path: "\(reader.directory)/\(SegmentFiles.log(reader.id))")
+            }
+        }
+    }
+}
