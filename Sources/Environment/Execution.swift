@@ -17,6 +17,12 @@ public protocol CoreHost: Sendable {
 /// before the job runs.
 public protocol Lane: Sendable {
     func run(_ job: @escaping @Sendable () -> Void)
+    /// Runs jobs that are independent of each other, possibly concurrently. Together they take one place in the order of the lane's jobs.
+    func run(together jobs: [@Sendable () -> Void])
+}
+
+extension Lane {
+    public func run(together jobs: [@Sendable () -> Void]) { for job in jobs { run(job) } }
 }
 
 /// A node's only access to the outside world. `Platform` implements it with the real machine, `Simulator` deterministically from a seed.

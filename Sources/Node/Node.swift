@@ -252,10 +252,11 @@ package final class Node: Sendable {
     }
 
     /// Checkpoints all Raft groups, so that the next start replays nothing. `done` is called on a worker thread.
-    package func checkpointAll(_ done: @escaping @Sendable () -> Void) {
+    /// - Parameter deadline: partitions that have not begun by then are left to the journal.
+    package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count, done: done)
         for inbox in replicationInboxes {
-            inbox.post { core in core.checkpoint(core.groupsToCheckpoint) { counter.count() } }
+            inbox.post { core in core.checkpointAll(until: deadline) { counter.count() } }
         }
     }
 }

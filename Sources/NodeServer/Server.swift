@@ -62,7 +62,8 @@ package struct Server {
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
         let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(
-            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax)
+            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
+            checkpointThreads: options.node.limits.disk.checkpointThreads)
         if let store { Self.visit(store, environment) }
         let adminTLS = try options.admin.tls.map {
             try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
@@ -140,14 +141,16 @@ package struct Server {
         admin.stops()
         await console?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
+        let stopBegan = environment.clock.now
         var flush = FinalFlush(node, logger: logger)
         await flush.flushCluster()
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await listeners.close()
         await drain(cores)
         await flush.flushNode()
+        let deadline = max(stopBegan + Self.stopTime, environment.clock.now + Self.checkpointTimeMin)
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
-            node.checkpointAll { done.resume() }
+            node.checkpointAll(until: deadline) { done.resume() }
         }
         probes?.cancel()
         try await entry.mesh?.stop()
@@ -156,6 +159,11 @@ package struct Server {
         try await store?.close()
         logger.info("stopped")
     }
+
+    /// The last checkpoints only shorten the next start, so none begins later than this after the signal.
+    private static let stopTime: Duration = .seconds(7)
+    /// The checkpoints get at least this long, however long the earlier steps took.
+    private static let checkpointTimeMin: Duration = .seconds(1)
 
     private func openDisk() throws -> any Disk {
         if options.isEphemeral { return try EphemeralDisk(in: options.dataDirectory) }

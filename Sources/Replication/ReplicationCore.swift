@@ -48,6 +48,7 @@ public final class ReplicationCore {
     var outbound = Outbound()
     var announcements = LeaderAnnouncements()
     var submissions: JournalSubmissions
+    let checkpointer: Checkpointer
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
     var tally = ReplicationTally()
@@ -95,6 +96,7 @@ public final class ReplicationCore {
         self.inbox = inbox
         self.random = environment.random(for: "replication-\(index)")
         self.submissions = JournalSubmissions(core: index)
+        self.checkpointer = Checkpointer(limits.disk)
         self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
     }

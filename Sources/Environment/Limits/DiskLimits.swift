@@ -7,6 +7,10 @@ public struct DiskLimits: Sendable {
     public var recovery: Duration = .seconds(30)
     /// The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
     public var erasureMax: Duration = .seconds(600)
+    /// Checkpoints of partitions that one core has in progress. Each holds files open. Further partitions wait for their turn.
+    public var checkpointsMax = 128
+    /// Threads that share the syncs when many partitions are checkpointed at once. A file system commits concurrent syncs together.
+    public var checkpointThreads = 8
 
     public init() {}
 }

@@ -36,7 +36,7 @@ struct ErasureRound: Sendable {
     private var moved: Set<RaftGroupID> = []
 
     /// The maximum number of Raft groups in ``ErasureStatus/pinning``. The others follow when these are released.
-    private static let pinningMax = 256
+    private static let pinningMax = 1024
 
     /// - Parameter hasFiles: a previous process left files, and nothing is known about their unused parts.
     init(hasFiles: Bool) { status.hasRecords = hasFiles }

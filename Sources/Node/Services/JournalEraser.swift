@@ -79,7 +79,7 @@ final class JournalEraser: CoreService {
                 let covered = idle.filter { replication.replica($0)?.isCoveredByCheckpoint ?? false }
                 replication.checkpoint(own)
                 replication.checkpoint(covered, always: true)
-                let moving = idle.filter { !covered.contains($0) }
+                let moving = Set(idle).subtracting(covered).sorted()
                 if !moving.isEmpty { journal.continueErasure(moving: moving) }
             }
         }

@@ -75,6 +75,13 @@ extension LimitKeys {
         A connection is closed if an incomplete request receives no further byte for this long, because it holds memory that \
         others need.
         """,
+        "limits.disk.checkpoint-threads": """
+        Threads that share the syncs when many partitions are checkpointed at once. A file system commits concurrent syncs \
+        together.
+        """,
+        "limits.disk.checkpoints-max": """
+        Checkpoints of partitions that one core has in progress. Each holds files open. Further partitions wait for their turn.
+        """,
         "limits.disk.erasure-max-ms": """
         The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
         """,

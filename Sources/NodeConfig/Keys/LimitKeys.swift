@@ -23,6 +23,8 @@ package enum LimitKeys {
         "limits.journal.spare-segments-max": .count(\.journal.spareSegmentsMax),
         "limits.disk.slow-sync-ms": .duration(\.disk.slowSync),
         "limits.disk.recovery-ms": .duration(\.disk.recovery),
+        "limits.disk.checkpoints-max": .count(\.disk.checkpointsMax),
+        "limits.disk.checkpoint-threads": .count(\.disk.checkpointThreads),
         "limits.disk.erasure-max-ms": .duration(\.disk.erasureMax),
         "limits.raft.uncommitted-bytes-max": .bytes(\.raft.uncommittedBytesMax),
         "limits.raft.append-bytes-max": .bytes(\.raft.appendBytesMax),

@@ -20,6 +20,7 @@ package final class MachineEnvironment: NodeEnvironment {
     package let archivingLane: any Lane
     package let retrievalLane: any Lane
     private static let archivingThreadsMax = 256
+    private static let checkpointThreadsMax = 64
     private let logger: Logger
     private let seed: UInt64?
     private let generators = Atomic<UInt64>(0)
@@ -31,7 +32,8 @@ package final class MachineEnvironment: NodeEnvironment {
     ///   - stop: ends the process after a crash was logged. A test can replace it.
     package init(
         disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
-        archive: (any ObjectStore)? = nil, uploadsPerCore: Int = ArchiveLimits().uploadsMax, seed: UInt64? = nil,
+        archive: (any ObjectStore)? = nil, uploadsPerCore: Int = ArchiveLimits().uploadsMax,
+        checkpointThreads: Int = DiskLimits().checkpointThreads, seed: UInt64? = nil,
         stop: @escaping @Sendable (String) -> Void = MachineEnvironment.exit
     ) {
         self.disk = disk
@@ -41,7 +43,7 @@ package final class MachineEnvironment: NodeEnvironment {
         self.seed = seed
         self.stop = stop
         journalLane = ThreadLane(name: "journal")
-        backgroundLane = ThreadLane(name: "background")
+        backgroundLane = AssistedLane(name: "background", threads: min(Self.checkpointThreadsMax, checkpointThreads))
         cleaningLane = ThreadLane(name: "cleaning")
         readLane = ParallelLane(name: "read", threads: 4)
         loginLane = ThreadLane(name: "logins")

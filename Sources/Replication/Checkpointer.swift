@@ -1,0 +1,105 @@
+import DequeModule
+public import Environment
+import Raft
+
+/// Makes the applied state of one core's groups durable, so that the journal can release their entries. Confined to its core.
+///
+/// Only a limited number of partitions are in progress at a time, because each holds files open and delays other background work.
+final class Checkpointer {
+    private let runningMax: Int
+    private var running = 0
+    private var waiting: Deque<RaftGroupID> = []
+    /// For each waiting group, whether it is checkpointed even if it has applied nothing new.
+    private var isForced: [RaftGroupID: Bool] = [:]
+    /// Run on the background thread, after the checkpoints of the waiting groups.
+    private var followUps: [@Sendable () -> Void] = []
+    /// From this time on, waiting groups are dropped. The journal keeps their entries.
+    private var deadline = Instant.distantFuture
+
+    init(_ limits: DiskLimits) { runningMax = max(1, limits.checkpointsMax) }
+
+    func request(_ groups: [RaftGroupID], always: Bool, on core: ReplicationCore) {
+        var jobs: [@Sendable () -> Void] = []
+        for group in groups where core.replicas[group] != nil {
+            if !group.isPartition {
+                if let job = begin(group, always: always, on: core) { jobs.append(job) }
+            } else if let known = isForced[group] {
+                isForced[group] = known || always
+            } else {
+                isForced[group] = always
+                waiting.append(group)
+            }
+        }
+        beginWaiting(after: jobs, on: core)
+    }
+
+    /// Calls `done` on the background thread when the requested checkpoints have run, or those that could begin before the deadline.
+    func finishAll(until deadline: Instant, on core: ReplicationCore, then done: @escaping @Sendable () -> Void) {
+        self.deadline = deadline
+        followUps.append(done)
+        beginWaiting(on: core)
+    }
+
+    private func beginWaiting(after begun: [@Sendable () -> Void] = [], on core: ReplicationCore) {
+        var jobs = begun
+        if !waiting.isEmpty, core.environment.clock.now >= deadline { (waiting, isForced) = ([], [:]) }
+        while running < runningMax, let group = waiting.popFirst() {
+            if let job = begin(group, always: isForced.removeValue(forKey: group) ?? false, on: core) { jobs.append(job) }
+        }
+        core.environment.backgroundLane.run(together: jobs)
+        guard waiting.isEmpty else { return }
+        for done in followUps { core.environment.backgroundLane.run(done) }
+        followUps = []
+    }
+
+    /// - Returns: the blocking part of the checkpoint; nil if the group needs none, or cannot have one now.
+    private func begin(_ group: RaftGroupID, always: Bool, on core: ReplicationCore) -> (@Sendable () -> Void)? {
+        guard let replica = core.replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot, replica.raft.isAppliedDurable,
+            always || replica.raft.applied > replica.checkpointed.index,
+            let mark = replica.raft.mark(at: replica.raft.applied),
+            let checkpoint = replica.machine.beginCheckpoint(mark)
+        else { return nil }
+        replica.checkpointing = true
+        if group.isPartition { running += 1 }
+        return { [inbox = core.inbox, environment = core.environment] in
+            let outcome = checkpoint.work()
+            if let failure = outcome.failure, failure.kind == .syncFailed {
+                return environment.crash("checkpoint of Raft group \(group) failed: \(failure)")
+            }
+            inbox.post { $0.checkpointer.finish(group, mark, outcome, on: $0) }
+        }
+    }
+
+    private func finish(_ group: RaftGroupID, _ mark: SnapshotMark, _ outcome: CheckpointOutcome, on core: ReplicationCore) {
+        if group.isPartition { running -= 1 }
+        // Refill in large steps, so that the worker threads get many jobs at once.
+        defer { if !waiting.isEmpty, running <= runningMax / 2 { beginWaiting(on: core) } }
+        guard let replica = core.replicas[group] else { return }
+        replica.checkpointing = false
+        replica.machine.finishCheckpoint(mark, outcome)
+        if let failure = outcome.failure, !replica.hasToldOfCheckpoint {
+            core.environment.log(.error, "checkpoint of Raft group \(group) failed and will be retried: \(failure)")
+        }
+        replica.hasToldOfCheckpoint = outcome.failure != nil
+        guard outcome.isDurable else { return }
+        replica.checkpointed = mark
+        core.submissions.release(group, through: mark.position)
+        core.askForTurn()
+    }
+}
+
+extension ReplicationCore {
+    /// Requests checkpoints of those given groups that are on this core. Skips groups that have applied nothing new: a journal over its
+    /// limits repeats its request, and would gain nothing from them.
+    /// - Parameter always: include groups with nothing new, because their state machines have files to remove.
+    public func checkpoint(_ groups: [RaftGroupID], always: Bool = false) { checkpointer.request(groups, always: always, on: self) }
+
+    /// Checkpoints all groups before the node stops. No partition begins after the deadline. `done` is called on the background thread.
+    public func checkpointAll(until deadline: Instant, then done: @escaping @Sendable () -> Void) {
+        checkpoint(groupsToCheckpoint)
+        checkpointer.finishAll(until: deadline, on: self, then: done)
+    }
+
+    /// Groups with entries applied since their last checkpoint.
+    public var groupsToCheckpoint: [RaftGroupID] { replicas.filter { $1.raft.applied > $1.checkpointed.index }.keys.sorted() }
+}
