@@ -12,8 +12,10 @@ public final class Replica {
 
     /// Whether the replica is in the core's list of replicas to process.
     var isDirty = false
-    /// Whether the replica is in the core's `ticking` table.
-    var isTicking = false
+    /// The ``Ticker``'s queue that holds the replica; nil while it sleeps.
+    var tickQueue: Ticker.Queue?
+    /// Counts the changes of `tickQueue`.
+    var tickSerial: UInt32 = 0
     /// Committed entries that are not applied yet, because the disk is full or a snapshot is being installed.
     var stalled: [LogEntry] = []
     /// Whether the stall for lack of disk space has been logged.

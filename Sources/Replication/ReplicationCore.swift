@@ -41,9 +41,8 @@ public final class ReplicationCore {
     private var random: SeededRandom
 
     private(set) var replicas: [RaftGroupID: Replica] = [:]
-    private var dirty: [Replica] = []
-    var ticking: [RaftGroupID: Replica] = [:]
-    var nextTick: Instant?
+    private var dirty = DirtyReplicas()
+    let ticker: Ticker
     private var ready = Ready()
     var outbound = Outbound()
     var announcements = LeaderAnnouncements()
@@ -69,6 +68,8 @@ public final class ReplicationCore {
 
     /// The maximum number of rounds per turn. Later rounds handle the entries that applying proposed.
     private static let roundsMax = 4
+    /// No further round begins in a turn that has taken this long.
+    private static let roundsTime: Duration = .milliseconds(15)
     /// How long to wait before retrying on a full disk.
     static let stallRetry: Duration = .milliseconds(200)
     private var stalledUntil: Instant?
@@ -97,6 +98,7 @@ public final class ReplicationCore {
         self.random = environment.random(for: "replication-\(index)")
         self.submissions = JournalSubmissions(core: index)
         self.checkpointer = Checkpointer(limits.disk)
+        self.ticker = Ticker(limits.raft)
         self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
     }
@@ -118,10 +120,7 @@ public final class ReplicationCore {
         adaptToSlowDisk(replica)
         if restartsJournal { submissions.restart(group, after: recovered.mark.position) }
         resume(replica)
-        if raft.needsTicks {
-            replica.isTicking = true
-            ticking[group] = replica
-        }
+        ticker.update(replica, replica.raft.look())
         markDirty(replica)
         return replica
     }
@@ -130,7 +129,7 @@ public final class ReplicationCore {
     /// - Parameter livesOn: the group still exists on other nodes, so keep its leader in the table for clients.
     public func remove(_ group: RaftGroupID, livesOn: Bool = false, at now: Instant) {
         guard let replica = replicas.removeValue(forKey: group) else { return }
-        ticking[group] = nil
+        ticker.remove(replica)
         entryMemory.forget(replica)
         releaseFetch(of: replica)
         heads.forget(group)
@@ -173,25 +172,26 @@ public final class ReplicationCore {
         isBeforeItsPart = true
         if !newlyLed.isEmpty { newlyLed = [] }
         inbox.drain(for: self)
-        tickIfDue(at: now)
+        ticker.turn(of: self, at: now)
         retryStalled(at: now)
         fetchSnapshots(at: now)
-        for _ in 0..<Self.roundsMax where !dirty.isEmpty { processDirty(at: now) }
+        for round in 0..<Self.roundsMax where !dirty.isEmpty {
+            if round == 0 || environment.clock.now < now + Self.roundsTime { processDirty(at: now) }
+        }
         relieveMemory()
         submit(at: now)
         isBeforeItsPart = false
         if !dirty.isEmpty { askForTurn() }
+        ticker.resume(at: now)
         tellLeaders(at: now)
         outbound.send(by: peers)
-        return Instant.earliest(Instant.earliest(nextTick, announcements.due), Instant.earliest(stalledUntil, fetchDue))
+        return Instant.earliest(Instant.earliest(ticker.next, announcements.due), Instant.earliest(stalledUntil, fetchDue))
     }
 
     func relieveMemory() { entryMemory.relieve(replicas) }
 
     private func processDirty(at now: Instant) {
-        let work = dirty
-        dirty.removeAll(keepingCapacity: true)
-        for replica in work {
+        for replica in dirty.take(partitionsMax: limits.raft.groupsPerTurn / Self.roundsMax) {
             replica.isDirty = false
             // A removed replica must not write to the journal again.
             guard replicas[replica.group] === replica else { continue }
@@ -203,7 +203,10 @@ public final class ReplicationCore {
     private func process(_ replica: Replica, at now: Instant) {
         adaptToSlowDisk(replica)
         let before = replica.raft.look()
-        guard before.hasReady else { return announceRole(replica, before, at: now) }
+        guard before.hasReady else {
+            ticker.update(replica, before)
+            return announceRole(replica, before, at: now)
+        }
         replica.raft.takeReady(into: &ready)
         if let violation = ready.violation {
             environment.crash("Raft group \(replica.group): this node detected a violation of a Raft invariant: \(violation)")
@@ -218,12 +221,7 @@ public final class ReplicationCore {
         for read in ready.reads { replica.finishRead(read) }
         if let offer = ready.offer { take(offer, for: replica, at: now) }
         let after = replica.raft.look()
-        if after.needsTicks != replica.isTicking {
-            replica.isTicking = after.needsTicks
-            ticking[replica.group] = after.needsTicks ? replica : nil
-            // A group sleeps only when all members have the entire log, so no applied entry is needed.
-            if !after.needsTicks { replica.raft.compact(to: replica.raft.applied) }
-        }
+        ticker.update(replica, after)
         if after.hasReady { markDirty(replica) }
     }
 

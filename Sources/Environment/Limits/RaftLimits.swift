@@ -14,6 +14,10 @@ public struct RaftLimits: Sendable {
     public var appliedBytesKept = 4 << 20
     /// Ticks between a leader's heartbeats.
     public var heartbeatTicks = 1
+    /// Partitions that a core ticks every 50 ms. If more are active, each gets its heartbeats and timeouts that much less often.
+    public var ticksMax = 500
+    /// Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next turn.
+    public var groupsPerTurn = 1000
 
     public init() {}
 }

@@ -280,8 +280,16 @@ extension LimitKeys {
         "limits.raft.append-bytes-max": """
         Bytes of entries in one append message. A larger entry is sent alone.
         """,
+        "limits.raft.groups-per-turn": """
+        Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next \
+        turn.
+        """,
         "limits.raft.in-flight-appends-max": """
         Unacknowledged append messages per follower. At the limit the leader waits.
+        """,
+        "limits.raft.ticks-max": """
+        Partitions that a core ticks every 50 ms. If more are active, each gets its heartbeats and timeouts that much less \
+        often.
         """,
         "limits.raft.uncommitted-bytes-max": """
         Bytes of entries proposed and not yet committed, per Raft group. At the limit proposals are rejected with a retriable \

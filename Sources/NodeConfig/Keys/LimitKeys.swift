@@ -29,6 +29,8 @@ package enum LimitKeys {
         "limits.raft.uncommitted-bytes-max": .bytes(\.raft.uncommittedBytesMax),
         "limits.raft.append-bytes-max": .bytes(\.raft.appendBytesMax),
         "limits.raft.in-flight-appends-max": .count(\.raft.inFlightAppendsMax),
+        "limits.raft.ticks-max": .count(\.raft.ticksMax),
+        "limits.raft.groups-per-turn": .count(\.raft.groupsPerTurn),
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
         "limits.archive.keep-inherited-ms": .duration(\.archive.keepInherited),

@@ -42,7 +42,7 @@ extension ReplicationCore {
     public func peerCame(_ node: NodeID) {
         presenceChanged()
         announcements.strangers.insert(node)
-        wakeMembers(on: node)
+        ticker.wakeLeaders(withMemberOn: node, of: self)
         environment.cores.wake(core: index)
     }
 

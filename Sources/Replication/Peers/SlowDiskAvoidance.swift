@@ -71,8 +71,6 @@ public struct SlowDiskAvoidance {
         guard core.slowDisks.shuns(leader.node, in: configuration, core.presence) else { return }
         // The leader's core may be blocked in a write to a segment. An awake follower then times out and campaigns.
         replica.raft.wake()
-        replica.isTicking = true
-        core.ticking[replica.group] = replica
         core.markDirty(replica)
     }
 }

@@ -1,0 +1,132 @@
+import DequeModule
+import Environment
+import Raft
+
+/// Ticks the active groups of one core, and puts idle ones to sleep. Confined to its core.
+///
+/// A round ticks a limited number of partitions. When more are awake, as after a failover, their ticks are *stretched* over several
+/// rounds. Heartbeats and timeouts then slow down together, and cannot overload the node. That delays no failover, because the loss of a
+/// node is detected for all groups at once.
+final class Ticker {
+    enum Queue: Int, CaseIterable {
+        /// The metadata and the coordinator shards. Their ticks are never stretched.
+        case control
+        /// Partitions without a leader. Their ticks speed up as the elections end, however many other partitions are awake.
+        case electing
+        case led
+    }
+
+    private struct Entry {
+        let replica: Replica
+        /// The entry is void once this differs from ``Replica/tickSerial``.
+        let serial: UInt32
+        let round: Int
+
+        var isVoid: Bool { serial != replica.tickSerial }
+    }
+
+    /// The time between two rounds: the length of a Raft tick.
+    private static let interval: Duration = .milliseconds(50)
+    /// A group that applied nothing for so many rounds goes to sleep.
+    private static let idleTicksMax = 20
+
+    private let ticksMax: Int
+    private var queues = Queue.allCases.map { _ in Deque<Entry>() }
+    /// The entries of each queue that are not void.
+    private var counts = Queue.allCases.map { _ in 0 }
+    private var round = 0
+    /// When the next round is due. Nil while all groups sleep.
+    private(set) var next: Instant?
+
+    init(_ limits: RaftLimits) { ticksMax = max(1, limits.ticksMax) }
+
+    /// The partitions that are awake and have a leader.
+    var ledPartitions: [Replica] { queues[Queue.led.rawValue].filter { !$0.isVoid }.map(\.replica) }
+
+    /// Starts or stops a replica's ticks. Call it whenever the replica may have woken, fallen asleep, or gained or lost its leader.
+    func update(_ replica: Replica, _ raft: RaftGroup.Look) {
+        guard raft.needsTicks else {
+            // A group sleeps only when all members have the entire log, so no applied entry is needed.
+            if replica.tickQueue != nil { replica.raft.compact(to: replica.raft.applied) }
+            return move(replica, to: nil)
+        }
+        move(replica, to: !replica.group.isPartition ? .control : raft.leader == nil ? .electing : .led)
+    }
+
+    func remove(_ replica: Replica) { move(replica, to: nil) }
+
+    private func move(_ replica: Replica, to queue: Queue?) {
+        guard queue != replica.tickQueue else { return }
+        if let old = replica.tickQueue { counts[old.rawValue] -= 1 }
+        replica.tickQueue = queue
+        replica.tickSerial &+= 1
+        guard let queue else { return }
+        counts[queue.rawValue] += 1
+        queues[queue.rawValue].append(Entry(replica: replica, serial: replica.tickSerial, round: round))
+    }
+
+    /// Runs a round if one is due.
+    func turn(of core: ReplicationCore, at now: Instant) {
+        guard let due = next, due <= now else { return }
+        next = nil
+        round += 1
+        let electing = counts[Queue.electing.rawValue]
+        // A follower counts the leaderless partitions too: their leaders are awake, and send their heartbeats that much less often.
+        let stretch = stretch(for: electing + counts[Queue.led.rawValue])
+        let ticked =
+            take(from: .control, stretch: 1, atMost: .max) + take(from: .electing, stretch: self.stretch(for: electing), atMost: ticksMax)
+            + take(from: .led, stretch: stretch, atMost: ticksMax)
+        let living = Set(core.nodes.living)
+        for replica in ticked {
+            replica.raft.tick()
+            letSleep(replica, after: replica.group.isPartition ? stretch : 1, living)
+            core.markDirty(replica)
+        }
+    }
+
+    /// Schedules the next round if any queue has entries. Void ones count, because only a round releases their replicas. Call it at the
+    /// end of each turn.
+    func resume(at now: Instant) {
+        if next == nil, !queues.allSatisfy(\.isEmpty) { next = now + Self.interval }
+    }
+
+    /// The rounds between two ticks of a partition, if so many are awake.
+    private func stretch(for count: Int) -> Int { max(0, count - 1) / ticksMax + 1 }
+
+    /// Moves the replicas that have waited for `stretch` rounds to the end of their queue, and returns them.
+    private func take(from queue: Queue, stretch: Int, atMost limit: Int) -> [Replica] {
+        var taken: [Replica] = []
+        while let first = queues[queue.rawValue].first, first.isVoid || round - first.round >= stretch && taken.count < limit {
+            queues[queue.rawValue].removeFirst()
+            guard !first.isVoid else { continue }
+            taken.append(first.replica)
+            queues[queue.rawValue].append(Entry(replica: first.replica, serial: first.serial, round: round))
+        }
+        return taken.sorted { $0.group < $1.group }
+    }
+
+    /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
+    private func letSleep(_ replica: Replica, after rounds: Int, _ living: Set<NodeID>) {
+        guard case .leader = replica.announcedRole else { return }
+        replica.idleTicks += rounds
+        guard replica.idleTicks >= Self.idleTicksMax else { return }
+        let (own, last) = (replica.core.voter, replica.raft.last.index)
+        guard replica.raft.configuration.voters.allSatisfy({ $0 == own || living.contains($0.node) }),
+            // A member that is still catching up needs the leader awake, however slow it is.
+            replica.raft.replicas.allSatisfy({ $0.match == last })
+        else { return }
+        replica.raft.quiesce()
+    }
+
+    /// Wakes the groups led here that have a member on `node`. That node may have restarted, and then waits to hear from the leaders.
+    func wakeLeaders(withMemberOn node: NodeID, of core: ReplicationCore) {
+        for group in core.groups {
+            guard let replica = core.replicas[group], case .leader = replica.announcedRole, replica.raft.isQuiescent,
+                replica.raft.configuration.hasMember(on: node)
+            else { continue }
+            replica.idleTicks = 0
+            replica.raft.wake()
+            core.markDirty(replica)
+        }
+    }
+}
