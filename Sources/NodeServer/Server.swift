@@ -237,16 +237,20 @@ package struct Server {
 
     /// How long to wait for other nodes to take over this node's leaderships.
     private static let handOverTime: Duration = .seconds(3)
+    /// The longest that the handover continues while it makes progress.
+    private static let handOverTimeMax: Duration = .seconds(6)
 
     /// - Returns: whether there was anything to hand over.
     private func handOver(_ node: Node, cores: EventLoopCores) async -> Bool {
-        let deadline = ContinuousClock.now + Self.handOverTime
-        var hadSome = false
+        let latest = ContinuousClock.now + Self.handOverTimeMax
+        var deadline = ContinuousClock.now + Self.handOverTime
+        var (hadSome, fewest) = (false, Int.max)
         while ContinuousClock.now < deadline {
             var left = 0
             for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
             if left == 0 { return hadSome }
-            hadSome = true
+            if left < fewest { deadline = min(latest, max(deadline, ContinuousClock.now + .seconds(1))) }
+            (hadSome, fewest) = (true, min(fewest, left))
             await pause(.milliseconds(20))
         }
         logger.warning("timed out before all leadership was transferred to other nodes")

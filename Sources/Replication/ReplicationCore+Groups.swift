@@ -6,7 +6,16 @@ extension ReplicationCore {
     public func replica(_ group: RaftGroupID) -> Replica? { replicas[group] }
 
     /// All groups on this core, sorted.
-    public var groups: [RaftGroupID] { replicas.keys.sorted() }
+    public var groups: [RaftGroupID] {
+        let sorted = sortedGroups ?? replicas.keys.sorted()
+        sortedGroups = sorted
+        return sorted
+    }
+
+    /// The partitions that this node leads and that are not asleep.
+    public var activeLeaderships: [RaftGroupID] {
+        ticker.ledPartitions.compactMap { if case .leader = $0.announcedRole { $0.group } else { nil } }
+    }
 
     /// The index through which applied entries are dropped from memory.
     ///

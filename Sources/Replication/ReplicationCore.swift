@@ -41,6 +41,8 @@ public final class ReplicationCore {
     private var random: SeededRandom
 
     private(set) var replicas: [RaftGroupID: Replica] = [:]
+    /// Caches ``groups``.
+    var sortedGroups: [RaftGroupID]?
     private var dirty = DirtyReplicas()
     let ticker: Ticker
     private var ready = Ready()
@@ -117,6 +119,7 @@ public final class ReplicationCore {
         let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork(), mutant: mutant)
         let replica = Replica(group: group, machine: machine, raft: raft, checkpointed: recovered.mark, core: self)
         replicas[group] = replica
+        sortedGroups = nil
         adaptToSlowDisk(replica)
         if restartsJournal { submissions.restart(group, after: recovered.mark.position) }
         resume(replica)
@@ -129,6 +132,7 @@ public final class ReplicationCore {
     /// - Parameter livesOn: the group still exists on other nodes, so keep its leader in the table for clients.
     public func remove(_ group: RaftGroupID, livesOn: Bool = false, at now: Instant) {
         guard let replica = replicas.removeValue(forKey: group) else { return }
+        (sortedGroups, lacking[group]) = (nil, nil)
         ticker.remove(replica)
         entryMemory.forget(replica)
         releaseFetch(of: replica)

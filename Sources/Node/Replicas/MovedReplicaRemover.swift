@@ -16,14 +16,16 @@ final class MovedReplicaRemover {
         self.leftovers = leftovers
     }
 
-    func removeUnneeded(_ image: MetadataImage) {
-        guard leftovers.hasSearched else { return }
+    /// - Returns: false if the metadata assigns all of the core's replicas to this node.
+    func removeUnneeded(_ image: MetadataImage) -> Bool {
+        guard leftovers.hasSearched else { return true }
         let id = context.nodeID
         let isHasty = context.node.configuration.mutant == .replicaDeletedDuringReassignment
         let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
         var removed: [RaftGroupID] = []
         var suspects: [MemberReport] = []
-        for group in context.replication.groups where group != .metadata && !kept.contains(group) {
+        let surplus = context.replication.groups.filter { $0 != .metadata && !kept.contains($0) }
+        for group in surplus {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
             if context.node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
@@ -43,6 +45,7 @@ final class MovedReplicaRemover {
             context.gateway.transactions.remove(group)
             context.replication.remove(group, livesOn: true, at: context.environment.clock.now)
         }
+        return !surplus.isEmpty
     }
 }
 

@@ -1,7 +1,9 @@
+import Algorithms
 import ClusterMetadata
 import Environment
 import Gateway
 import Journal
+import KafkaProtocol
 import Raft
 import RecordLog
 import Replication
@@ -22,6 +24,8 @@ final class PartitionHost: CoreService {
     private let leftovers: LeftoverCleaner
     private let archive: ArchiveUploader
     private let openSegments: OpenSegments
+    /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
+    private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
     private var staleFiles: [RaftGroupID: StaleFiles] = [:]
     /// The bytes of the newest records that each partition may keep in memory.
     private var tailShare = 0
@@ -74,21 +78,45 @@ final class PartitionHost: CoreService {
         shareTail()
     }
 
-    /// Whether a partition is assigned to this node but is not open. Another node must lead it, so that the only copy is never removed.
-    func isMissing(_ partition: PartitionRecord) -> Bool {
-        let (own, group) = (context.nodeID, partition.group)
-        guard context.node.hasCaughtUp, !opener.isPostponed(group), partition.replicas.contains(own),
-            context.replication.replica(group) == nil,
+    /// The assignment of a partition that is open on this core. Nil if the metadata no longer has it.
+    func record(of group: RaftGroupID, in image: MetadataImage) -> PartitionRecord? {
+        guard let (topic, index) = context.engine.partition(group)?.position, let partitions = image.topics[topic]?.partitions,
+            partitions.indices.contains(index), partitions[index].group == group
+        else { return nil }
+        return partitions[index]
+    }
+
+    /// Takes the next step to open the partitions that are assigned to this core but are not open.
+    /// - Returns: whether there are any.
+    func openMissing(of image: MetadataImage) -> Bool {
+        var missing: [(record: PartitionRecord, topic: String)] = []
+        let (own, replication) = (context.nodeID, context.replication)
+        for topic in image.topics.values {
+            for partition in topic.partitions
+            where context.owns(partition.group) && replication.replica(partition.group) == nil && partition.replicas.contains(own) {
+                missing.append((partition, topic.name))
+            }
+        }
+        // Sorted, so that simulations repeat.
+        for (record, topic) in missing.filter({ mayReopen($0.record.group) }).sorted(by: { $0.record.group < $1.record.group }) {
+            openMissing(record, of: topic, image)
+        }
+        return !missing.isEmpty
+    }
+
+    /// Another node must lead a missing partition, so that the only copy is never removed.
+    private func mayReopen(_ group: RaftGroupID) -> Bool {
+        guard context.node.hasCaughtUp, !opener.isPostponed(group),
             !context.replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
             let leader = context.gateway.shared.leaders.leader(of: group)
         else { return false }
-        return leader.node != own
+        return leader.node != context.nodeID
     }
 
     /// Removes the files of an earlier replica, and then opens the partition. Call it repeatedly until the partition is open.
     ///
     /// Such files remain if the partition was assigned back to this node during their removal, or if the node stopped during it.
-    func openMissing(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage) {
+    private func openMissing(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage) {
         let group = partition.group
         switch staleFiles[group] {
         case nil:
@@ -146,8 +174,9 @@ final class PartitionHost: CoreService {
         if opener.postpones(group) { return }
         let directory = Self.directory(of: group)
         let journaled = context.node.takeRecovered(group)
-        var settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
-        settings.place.partition = Int32(topic.partitions.firstIndex { $0.group == group } ?? 0)
+        var settings = settings(of: topic, in: image)
+        // The Raft groups of a topic are numbered in the order of its partitions.
+        settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
         let opened: PartitionLog.Opened
         do throws(RecordLogError) {
             opened = try PartitionLog.open(
@@ -190,6 +219,13 @@ final class PartitionHost: CoreService {
         let usable = record.replicas.filter { image.servesAllClients($0) }
         let first = SlowDiskAvoidance(context.replication).firstCandidate(among: usable.isEmpty ? record.replicas : usable)
         if first == context.nodeID, !opened.log.isDamaged { replica.campaign() }
+    }
+
+    private func settings(of topic: TopicRecord, in image: MetadataImage) -> PartitionSettings {
+        if let last = lastSettings, last.topic == topic.id, last.version == image.version { return last.settings }
+        let settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
+        lastSettings = (topic.id, image.version, settings)
+        return settings
     }
 
     private func logConfiguration(_ settings: PartitionSettings) -> LogConfiguration {

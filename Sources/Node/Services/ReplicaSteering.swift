@@ -1,55 +1,111 @@
+import Algorithms
 import ClusterMetadata
 import Environment
 import Gateway
 import Raft
 import Replication
+import Storage
 
 /// Moves the members and the leadership of the Raft groups that this core leads toward the assignment in the metadata.
 ///
-/// Each round ends with the core's own replicas: it removes those that have moved away, and opens those that are missing.
+/// A round visits the partitions in slices, one per turn (``SteeringAgenda``). It ends with the core's own replicas: it removes those that
+/// have moved away, and opens those that are missing.
 final class ReplicaSteering: CoreService {
     private static let interval: Duration = .seconds(1)
-    /// Leadership transfers per core and round, so that a restarted node gets its share gradually.
-    private static let handOversMax = 16
+    /// The pause between two slices, in which the core serves its clients.
+    private static let slicePause: Duration = .milliseconds(1)
+    /// The pause after a round grows by `interval` for every so many slices, which bounds the share of the core that steering takes.
+    private static let slicesPerInterval = 10
+    /// A round transfers this many leaderships, or one for every `groupsPerHandOver` groups of the core if that is more. A restarted node
+    /// so gets its share gradually.
+    private static let handOversMin = 16
+    private static let groupsPerHandOver = 25
+
+    /// What the leaders' targets depend on. A change calls for a full round.
+    private struct Circumstances: Equatable {
+        var metadataVersion: UInt64
+        var presenceVersion: Int
+        /// The nodes that have returned with a new data directory, which the metadata does not reflect yet.
+        var renewed: Set<NodeID>
+    }
 
     private let context: CoreContext
     private let partitions: PartitionHost
     private let movedReplicas: MovedReplicaRemover
+    private let sliceSize: Int
+    private var agenda: SteeringAgenda
     private var laggingReplicas = LaggingReplicaAnnouncer()
     private var next: Instant
-    /// The ``ReplicationCore/presenceVersion`` of the last round.
-    private var steeredPresence = 0
-    /// The node is about to stop, and gives up its leaderships.
-    private var isResigning = false
+    /// Those of the last round.
+    private var circumstances: Circumstances?
+    /// The transfers that the current round may still begin.
+    private var handOversLeft = 0
+    /// Whether the last check found exactly the assigned replicas on this core, and no full round has begun since.
+    private var hasAssignedReplicas = false
+    /// While the node is about to stop: the Raft groups that it may still lead, last first.
+    private var resigning: [RaftGroupID]?
 
     init(_ context: CoreContext, partitions: PartitionHost, movedReplicas: MovedReplicaRemover, at now: Instant) {
         self.context = context
         self.partitions = partitions
         self.movedReplicas = movedReplicas
+        sliceSize = max(1, context.node.configuration.limits.raft.groupsPerTurn)
+        agenda = SteeringAgenda(sliceSize: sliceSize)
         next = now
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        agenda.watchAll()
         if delta.nodesChanged { next = context.environment.clock.now }
     }
 
     func turn(at now: Instant) -> Instant? {
         let image = context.gateway.metadata
-        guard image.nodes.count > 1 || context.node.founders.count > 1 || (context.isHome && !context.node.acquaintances.isEmpty) else {
-            return nil
+        guard image.nodes.count > 1 || context.node.founders.count > 1 || (context.isHome && !context.node.acquaintances.isEmpty),
+            resigning == nil
+        else { return nil }
+        for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
+        let isPresenceNew = circumstances?.presenceVersion != context.replication.presenceVersion
+        if hasTakenOverDegradedGroup { reportTakeovers(image, at: now) }
+        guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
+        let renewed = renewedNodes(image)
+        let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)
+        steer(controlGroups + agenda.takeSlice(), image, renewed: renewed, onlyReports: false)
+        if agenda.isInRound {
+            next = context.environment.clock.now + Self.slicePause
+        } else {
+            endRound(image, at: now)
+            next = now + Self.interval * max(1, agenda.roundSize / sliceSize / Self.slicesPerInterval)
         }
-        let isPresenceNew = steeredPresence != context.replication.presenceVersion
-        guard isPresenceNew || next <= now, !isResigning else {
-            if !isResigning, hasTakenOverDegradedGroup { steerGroups(image, onlyReports: true, at: now) }
-            return max(next, now + Self.interval)
-        }
-        next = now + Self.interval
-        steeredPresence = context.replication.presenceVersion
-        steerGroups(image, onlyReports: false, at: now)
         return next
     }
 
-    /// A Raft group counts as fully replicated until its leader reports otherwise, so this report cannot wait for the next round.
+    private func renewedNodes(_ image: MetadataImage) -> Set<NodeID> {
+        Set(context.node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
+    }
+
+    /// - Returns: the metadata group and the coordinator shards of this core. Every round visits them.
+    private func beginRound(_ image: MetadataImage, renewed: Set<NodeID>) -> [RaftGroupID] {
+        let current = Circumstances(metadataVersion: image.version, presenceVersion: context.replication.presenceVersion, renewed: renewed)
+        if current != circumstances { agenda.watchAll() }
+        circumstances = current
+        let groups = context.replication.groups
+        // The ids of the partitions lie between those of the two kinds of shards.
+        let own = groups.trimming { !$0.isPartition }
+        if agenda.begin(all: own, active: context.replication.activeLeaderships) { hasAssignedReplicas = false }
+        handOversLeft = max(Self.handOversMin, own.count / Self.groupsPerHandOver)
+        return Array(groups[..<own.startIndex] + groups[own.endIndex...])
+    }
+
+    private func endRound(_ image: MetadataImage, at now: Instant) {
+        laggingReplicas.announce(context.replication.lacking, context, at: now)
+        if context.isHome { carryOutPlan(image) }
+        guard !hasAssignedReplicas else { return }
+        let hasSurplus = movedReplicas.removeUnneeded(image)
+        let lacksReplicas = partitions.openMissing(of: image)
+        hasAssignedReplicas = !hasSurplus && !lacksReplicas
+    }
+
     private var hasTakenOverDegradedGroup: Bool {
         guard !context.replication.newlyLed.isEmpty, context.node.configuration.mutant != .takeoverHidesLaggingReplicas else {
             return false
@@ -61,70 +117,73 @@ final class ReplicaSteering: CoreService {
         }
     }
 
-    /// - Parameter onlyReports: whether to report the lagging replicas and change nothing.
-    private func steerGroups(_ image: MetadataImage, onlyReports: Bool, at now: Instant) {
-        context.replication.forgetLacking()
-        let renewed = Set(context.node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
-        var handOvers = 0
+    /// A Raft group counts as fully replicated until its leader reports otherwise, so this report cannot wait for the next round. A report
+    /// that lists more than a slice does wait, because repeating it after every turn would take quadratic time.
+    private func reportTakeovers(_ image: MetadataImage, at now: Instant) {
+        guard context.replication.lacking.count <= max(sliceSize, RaftLimits().groupsPerTurn) else { return }
+        steer(context.replication.newlyLed, image, renewed: renewedNodes(image), onlyReports: true)
+        laggingReplicas.announce(context.replication.lacking, context, at: now)
+    }
+
+    /// - Parameter onlyReports: whether to record the lagging replicas and change nothing.
+    private func steer(_ groups: [RaftGroupID], _ image: MetadataImage, renewed: Set<NodeID>, onlyReports: Bool) {
+        let replication = context.replication
+        let preferred = preferredLeaders(image)
+        let living = context.node.nodes.living
         var arrived: [RaftGroupID: [NodeID]] = [:]
-        func steer(_ group: RaftGroupID, toward wanted: @autoclosure () -> WantedMembers?) {
-            guard context.replication.isLed(group), let wanted = wanted() else { return }
-            context.replication.look(for: wanted.voters, of: group, renewed: renewed)
-            guard !onlyReports, handOvers < Self.handOversMax else { return }
-            switch context.replication.steer(group, toward: wanted, renewed: renewed) {
+        for group in groups {
+            replication.forgetLacking(of: group)
+            guard replication.isLed(group) else { continue }
+            var isSettled = false
+            defer { if !isSettled, group.isPartition { agenda.watch(group) } }
+            guard let wanted = wantedMembers(of: group, image, preferred) else { continue }
+            replication.look(for: wanted.voters, of: group, renewed: renewed)
+            guard !onlyReports, handOversLeft > 0 else { continue }
+            switch replication.steer(group, toward: wanted, renewed: renewed) {
             case .onTheWay: break
-            case .handingOver: handOvers += 1
-            case .arrived: if image.moves[group] != nil { arrived[group] = wanted.voters.map(\.node) }
+            case .handingOver: handOversLeft -= 1
+            case .arrived where image.moves[group] != nil: arrived[group] = wanted.voters.map(\.node)
+            // A preferred leader that is up may still have to catch up.
+            case .arrived: isSettled = !(wanted.leader.map(living.contains) ?? false)
+            }
+        }
+        if !arrived.isEmpty { reportArrivals(arrived) }
+    }
+
+    /// Chooses the node that should lead a Raft group, from its preferred leader and its replicas.
+    private typealias LeaderChoice = (_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID?
+
+    private func preferredLeaders(_ image: MetadataImage) -> LeaderChoice {
+        let context = context
+        // A node that some clients cannot use does not wait for a preferred leader that is down.
+        guard image.servesAllClients(context.nodeID) else {
+            let living = context.node.nodes.living
+            return { preferred, replicas in
+                let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
+                return image.betterLeader(than: context.nodeID, among: candidates) ?? preferred
             }
         }
         // A drained node does not wait for a preferred leader whose disk is slow.
         let isActive = image.state(of: context.nodeID) == .active
-        let servesAllClients = image.servesAllClients(context.nodeID)
-        func leader(_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID? {
-            // A node that some clients cannot use does not wait for a preferred leader that is down.
-            guard servesAllClients else {
-                let living = context.node.nodes.living
-                let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
-                return image.betterLeader(than: context.nodeID, among: candidates) ?? preferred
-            }
+        return { preferred, replicas in
             guard let preferred, !isActive else { return preferred }
             return SlowDiskAvoidance(context.replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
         }
-        // Admin clients must reach the controller.
-        let controller = servesAllClients ? nil : leader(nil, image.shards?.replicas ?? [])
-        if context.isHome { steer(.metadata, toward: metadataMembers(image, leader: controller)) }
-        for shards in image.coordinators {
-            for group in shards.groups where context.owns(group) {
-                steer(group, toward: members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image))
-            }
-        }
-        let own = ownPartitions(image)
-        for partition in own.led {
-            let wanted = leader(image.leader(among: partition.replicas), partition.replicas)
-            steer(partition.group, toward: members(partition.replicas, leader: wanted, image))
-        }
-        if !arrived.isEmpty { reportArrivals(arrived) }
-        laggingReplicas.announce(context.replication.lacking, context, at: now)
-        guard !onlyReports else { return }
-        if context.isHome { carryOutPlan(image) }
-        movedReplicas.removeUnneeded(image)
-        for (partition, topic) in own.missing { partitions.openMissing(partition, of: topic, image) }
     }
 
-    /// This core's partitions that are led here, and those that are assigned here but not open. Sorted, so that simulations repeat.
-    private func ownPartitions(_ image: MetadataImage) -> (led: [PartitionRecord], missing: [(PartitionRecord, topic: String)]) {
-        var led: [PartitionRecord] = []
-        var missing: [(PartitionRecord, topic: String)] = []
-        for topic in image.topics.values {
-            for partition in topic.partitions where context.owns(partition.group) {
-                if context.replication.isLed(partition.group) {
-                    led.append(partition)
-                } else if partitions.isMissing(partition) {
-                    missing.append((partition, topic.name))
-                }
-            }
+    /// - Returns: nil if the Raft group must be left as it is.
+    private func wantedMembers(of group: RaftGroupID, _ image: MetadataImage, _ leader: LeaderChoice) -> WantedMembers? {
+        if group.isPartition {
+            guard let partition = partitions.record(of: group, in: image) else { return nil }
+            return members(partition.replicas, leader: leader(image.leader(among: partition.replicas), partition.replicas), image)
         }
-        return (led.sorted { $0.group < $1.group }, missing.sorted { $0.0.group < $1.0.group })
+        if group == .metadata {
+            // Admin clients must reach the controller.
+            let controller = image.servesAllClients(context.nodeID) ? nil : leader(nil, image.shards?.replicas ?? [])
+            return metadataMembers(image, leader: controller)
+        }
+        guard let shards = image.coordinators.first(where: { $0.groups.contains(group) }) else { return nil }
+        return members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image)
     }
 
     /// Reports finished reassignments to the controller. A lost report is repeated in the next round.
@@ -157,10 +216,16 @@ final class ReplicaSteering: CoreService {
             leader: leader)
     }
 
-    /// Transfers this core's leaderships, because the node is about to stop.
-    /// - Returns: the number of Raft groups that still wait for another leader.
+    /// Transfers this core's leaderships, because the node is about to stop. At most a slice of transfers is in progress at a time.
+    /// - Returns: the number of Raft groups that may still wait for another leader.
     func resign() -> Int {
-        isResigning = true
-        return context.replication.resign()
+        // The last calls check all groups, because the node may have won an election meanwhile.
+        var left = resigning.flatMap { $0.count > sliceSize ? $0 : nil } ?? context.replication.groups.reversed()
+        var transferring: [RaftGroupID] = []
+        while transferring.count < sliceSize, let group = left.popLast() {
+            if context.replication.resign(from: group) { transferring.append(group) }
+        }
+        resigning = left + transferring.reversed()
+        return left.count + transferring.count
     }
 }

@@ -85,8 +85,8 @@ extension ReplicationCore {
         if !absent.isEmpty { lacking[group] = absent.map(\.node) }
     }
 
-    /// Clears the record of missing replicas before all groups are checked again.
-    public func forgetLacking() { lacking = [:] }
+    /// Clears the record of a group's missing replicas before it is checked again.
+    public func forgetLacking(of group: RaftGroupID) { lacking[group] = nil }
 
     /// Whether the member is in sync. Ignores `isActive`: the quorum check resets that as often as groups are steered, maybe just before.
     func isClose(_ member: ReplicaStatus, in replica: Replica) -> Bool {
@@ -169,19 +169,14 @@ extension ReplicationCore {
         }
     }
 
-    /// Transfers this node's leaderships before it stops. Called repeatedly until none is left or the caller times out.
-    /// - Returns: how many groups this node still leads although another node could.
-    public func resign() -> Int {
-        var left = 0
-        for group in groups {
-            guard let replica = replicas[group], replica.raft.role == .leader else { continue }
-            let heirs = replica.raft.replicas.filter { $0.isVoter && $0.isActive && !nodes.isLost($0.id.node) }
-            guard !heirs.isEmpty else { continue }
-            left += 1
-            let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
-            transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
-        }
-        return left
+    /// Transfers a leadership before this node stops. Called repeatedly until it is gone or the caller times out.
+    /// - Returns: whether this node still leads the group although another node could.
+    public func resign(from group: RaftGroupID) -> Bool {
+        guard let replica = replicas[group], replica.raft.role == .leader else { return false }
+        let heirs = replica.raft.replicas.filter { $0.isVoter && $0.isActive && !nodes.isLost($0.id.node) }
+        let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
+        transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
+        return !heirs.isEmpty
     }
 
     /// Transfers to one of the most up-to-date members. The choice depends on the group id, which spreads the groups over the nodes.

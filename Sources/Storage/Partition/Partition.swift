@@ -59,6 +59,8 @@ package final class Partition {
 
     package var group: RaftGroupID { state.group }
     package var settings: PartitionSettings { state.settings }
+    /// The partition's topic, and its number in that topic.
+    package var position: (topic: String, index: Int) { (state.settings.topicName, Int(state.settings.place.partition)) }
     /// For log lines.
     package var name: String { state.name }
 

@@ -1,0 +1,50 @@
+import Environment
+
+/// Decides which partitions a round of ``ReplicaSteering`` visits, and hands them out in slices. Pure.
+///
+/// A sleeping partition that has reached its assignment stays there until the metadata or the set of live nodes changes. Other rounds
+/// therefore visit only the active and the unsettled partitions. A full round now and then covers any other cause. On a core with no more
+/// partitions than one slice, every round is full.
+struct SteeringAgenda {
+    private let sliceSize: Int
+    /// The partitions that the current round has not visited, last first.
+    private var waiting: [RaftGroupID] = []
+    /// The partitions that the next round must visit.
+    private var watched: Set<RaftGroupID> = []
+    private var roundsSinceFull = 0
+    private var needsFullRound = true
+    /// The partitions of the current or last round.
+    private(set) var roundSize = 0
+
+    init(sliceSize: Int) { self.sliceSize = max(1, sliceSize) }
+
+    var isInRound: Bool { !waiting.isEmpty }
+
+    /// Makes the next round a full one.
+    mutating func watchAll() { needsFullRound = true }
+
+    mutating func watch(_ group: RaftGroupID) { watched.insert(group) }
+
+    /// Begins a round.
+    /// - Parameters:
+    ///   - all: the core's partitions, sorted.
+    ///   - active: those that are led here and awake.
+    /// - Returns: whether the round is a full one.
+    mutating func begin(all: ArraySlice<RaftGroupID>, active: [RaftGroupID]) -> Bool {
+        roundsSinceFull += 1
+        let isFull = needsFullRound || roundsSinceFull > (all.count - 1) / sliceSize
+        waiting = isFull ? all.reversed() : watched.union(active).sorted(by: >)
+        if isFull { (roundsSinceFull, needsFullRound) = (0, false) }
+        // These may fall asleep in another state than the one that this round finds.
+        watched = Set(active)
+        roundSize = waiting.count
+        return isFull
+    }
+
+    /// Removes and returns the next partitions to visit.
+    mutating func takeSlice() -> [RaftGroupID] {
+        let slice = Array(waiting.suffix(sliceSize).reversed())
+        waiting.removeLast(slice.count)
+        return slice
+    }
+}
