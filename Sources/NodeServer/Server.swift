@@ -223,15 +223,20 @@ package struct Server {
     /// - Parameter admitOperator: called repeatedly while only `martlet cluster recover` can make the node ready.
     private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
-        var waited = 0
+        let began = ContinuousClock.now
+        var (warnings, checked) = (0, began)
         while let obstacle = node.obstacle() {
+            let checkTime = ContinuousClock.now - checked
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
                 return logger.warning("accepting clients although \(obstacle)")
             }
             if let lost = node.gateway.recovery.lostMajority { try await admitOperator(lost) }
-            try await Task.sleep(for: .milliseconds(5))
-            waited += 1
-            if waited % 1000 == 0 { logger.warning("not accepting clients yet, after \(waited / 200) s: \(obstacle)") }
+            // A check visits every partition, and must leave the processor to the elections.
+            try await Task.sleep(for: min(.seconds(1), max(.milliseconds(5), checkTime * 10)))
+            checked = ContinuousClock.now
+            guard checked - began >= .seconds(5 * (warnings + 1)) else { continue }
+            warnings += 1
+            logger.warning("not accepting clients yet, after \((checked - began).components.seconds) s: \(obstacle)")
         }
     }
 

@@ -25,9 +25,10 @@ public final class LeaderTable: Sendable {
     }
 
     private struct State {
-        var leaders: [RaftGroupID: Leader] = [:]
+        var version: UInt64 = 0
+        var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
         /// Nodes that this node no longer hears from.
-        var lost: Set<NodeID> = []
+        var lost: Set<NodeID> = [] { didSet { version += 1 } }
         /// For each lost node, how many groups it led, and how many of them have no new leader yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
         /// Groups without a majority that this node serves read-only, with the last term that had a leader.
@@ -152,6 +153,9 @@ public final class LeaderTable: Sendable {
         }
         if let last { replaced(last.0, last.groups) }
     }
+
+    /// Changes whenever a group may have gained or lost its leader.
+    public var version: UInt64 { state.withLock { $0.version } }
 
     public func leader(of group: RaftGroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
 

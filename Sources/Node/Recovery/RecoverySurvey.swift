@@ -20,13 +20,19 @@ package struct RecoverySurvey: Sendable {
     private static let groupsMax = 1000
     private static let namedMax = 5
 
+    /// The versions of the metadata and of the leaders at the last step, if all Raft groups had a leader then.
+    private var allLedAt: (metadata: UInt64, leaders: UInt64)?
+
     package init(_ node: Node) { self.node = node }
 
     /// Call about once a second, from any thread.
     package mutating func step() {
         let image = node.gateway.metadata.current
         let reports = round?.finish() ?? [:]
+        let versions = (metadata: image.version, leaders: node.gateway.leaders.version)
+        if let allLedAt, allLedAt == versions { return }
         let leaderless = leaderlessGroups(image)
+        allLedAt = leaderless.isEmpty ? versions : nil
         var lost = leaderless.first?.group == .metadata ? reports[.metadata].flatMap(LostMajority.init) : nil
         if let survivor = lost?.survivor { lost?.survivorEndpoints = endpoints(of: survivor) }
         node.gateway.recovery.lostMajority = lost

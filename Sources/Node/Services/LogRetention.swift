@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Gateway
 import RecordLog
+import Replication
 import Storage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
@@ -16,6 +17,15 @@ final class LogRetention: CoreService {
     private let retentionInterval: Duration
     private var nextRound: Instant
     private var nextRetention: Instant
+    private var pass: Pass?
+
+    /// A visit to all partitions, in slices.
+    private struct Pass {
+        var isRound: Bool
+        var isRetention: Bool
+        var waiting: ArraySlice<RaftGroupID>
+        var nextSlice: Instant
+    }
 
     init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
         self.context = context
@@ -27,13 +37,27 @@ final class LogRetention: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         let (isRound, isRetention) = (now >= nextRound, now >= nextRetention)
-        if isRound { nextRound = now + Self.roundInterval }
-        if isRetention { nextRetention = now + retentionInterval }
-        if isRound || isRetention { visitPartitions(isRound: isRound, isRetention: isRetention) }
-        return min(nextRound, nextRetention)
+        if pass == nil, isRound || isRetention {
+            if isRound { nextRound = now + Self.roundInterval }
+            if isRetention { nextRetention = now + retentionInterval }
+            pass = Pass(isRound: isRound, isRetention: isRetention, waiting: context.replication.groups[...], nextSlice: now)
+        }
+        if let current = pass, now >= current.nextSlice {
+            let slice = current.waiting.prefix(max(1, context.node.configuration.limits.raft.groupsPerTurn))
+            visit(slice, isRound: current.isRound, isRetention: current.isRetention)
+            pass?.waiting = current.waiting.dropFirst(slice.count)
+            pass?.nextSlice = context.environment.clock.now + .milliseconds(1)
+            if slice.count == current.waiting.count { endPass() }
+        }
+        return pass?.nextSlice ?? min(nextRound, nextRetention)
     }
 
-    private func visitPartitions(isRound: Bool, isRetention: Bool) {
+    private func endPass() {
+        pass = nil
+        if features.usesPublishing { features.usesPublishing = !context.engine.published.isEmpty }
+    }
+
+    private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {
         let wall = context.environment.clock.wallTime
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
@@ -43,8 +67,8 @@ final class LogRetention: CoreService {
         let trustsArchive = context.node.gateway.archive.store?.standing.isBarred != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
-        features.usesPublishing = false
-        for partition in context.engine.all {
+        for group in groups {
+            guard let partition = context.engine.partition(group) else { continue }
             if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed, trustsArchive: trustsArchive) }
             if isNearlyFull, trustsArchive { partition.retention.dropArchivedCopies(at: wall) }
             if isRound { partition.producers.expire(silentFor: expiration) }

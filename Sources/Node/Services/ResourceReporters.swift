@@ -7,15 +7,21 @@ import Storage
 final class MemoryReporter: CoreService {
     private let context: CoreContext
     private var next = Instant.origin
+    /// The size of the tail caches, and when it is counted again.
+    private var tails = (bytes: 0, until: Instant.origin)
+
+    /// Counting visits every partition, so with more than this many it happens less than once a second.
+    private static let partitionsPerSecond = 2000
 
     init(_ context: CoreContext) { self.context = context }
 
     func turn(at now: Instant) -> Instant? {
         guard now >= next else { return nil }
         next = now + .seconds(1)
+        if now >= tails.until { tails = (context.engine.tailByteCount, now + .seconds(context.engine.count / Self.partitionsPerSecond)) }
         var bytes: [RecordMemory.Kind: Int] = [
             .entries: context.replication.entryMemory.bytes, .answers: context.gateway.connections.answerBytes,
-            .tails: context.engine.tailByteCount,
+            .tails: tails.bytes,
         ]
         if context.isHome {
             bytes[.requests] = context.node.budget.bytesUsed

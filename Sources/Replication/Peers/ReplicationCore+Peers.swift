@@ -56,7 +56,11 @@ extension ReplicationCore {
         announcements.strangers = []
         announcements.fresh = []
         guard !living.isEmpty else { return }
-        let led = isRound || !strangers.isEmpty ? groups : fresh.sorted()
+        // With many groups, each round repeats only a share of the announcements.
+        let shares = UInt64(replicas.count / max(1, limits.raft.groupsPerTurn) / 4 * 2 + 1)
+        let share = announcements.roundCount % shares
+        let repeated = !strangers.isEmpty ? groups : isRound ? groups.filter { $0.rawValue % shares == share } : []
+        let led = fresh.union(repeated.filter(isLed)).sorted()
         for node in living {
             let isTold = isRound || strangers.contains(node)
             let notes = led.compactMap { group -> LeaderNote? in
@@ -77,6 +81,7 @@ struct LeaderAnnouncements {
     /// Nodes that have received no announcement yet.
     var strangers: Set<NodeID> = []
     private var nextRound: Instant?
+    private(set) var roundCount: UInt64 = 0
 
     /// Frames can be lost, so all leaderships are announced again at this interval.
     private static let roundInterval: Duration = .seconds(3)
@@ -91,6 +96,7 @@ struct LeaderAnnouncements {
         }
         let isRound = nextRound.map { $0 <= now } ?? false
         if isRound || nextRound == nil { nextRound = now + Self.roundInterval }
+        if isRound { roundCount += 1 }
         return isRound
     }
 

@@ -10,6 +10,9 @@ package final class EmbeddedEngine: StorageEngine {
     /// The local cache of archived segments.
     package let cold = ColdSegments()
 
+    /// Caches ``all``.
+    private var sorted: [Partition]?
+
     package init() {}
 
     package var count: Int { partitions.count }
@@ -18,19 +21,21 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
-        partitions[partition.group] = partition
+        (partitions[partition.group], sorted) = (partition, nil)
     }
 
     /// Only unregisters the partition. The replication core removes its Raft group and its files.
-    package func remove(_ group: RaftGroupID) { partitions[group] = nil }
+    package func remove(_ group: RaftGroupID) { (partitions[group], sorted) = (nil, nil) }
 
     /// Sorted by Raft group id.
-    package var all: [Partition] { partitions.sorted { $0.key < $1.key }.map(\.value) }
+    package var all: [Partition] {
+        let all = sorted ?? partitions.keys.sorted().compactMap { partitions[$0] }
+        sorted = all
+        return all
+    }
 
     /// The partitions of compacted topics, sorted by Raft group id.
-    package var compacted: [Partition] {
-        partitions.values.filter { $0.settings.compaction != nil }.sorted { $0.group < $1.group }
-    }
+    package var compacted: [Partition] { all.filter { $0.state.settings.compaction != nil } }
 
     /// The partitions that use tiered storage, sorted by Raft group id.
     package var archived: [Partition] { archivedPartitions { _ in true } }
