@@ -155,7 +155,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
