@@ -29,7 +29,7 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
         }
         let access = accessControl.access(of: request)
         let names = asked.isEmpty ? image.topicNamesInOrder.filter { access.shows(.topic, $0) } : asked
-        let describer = TopicDescriber(request, access: access, shared: shared, cluster: cluster)
+        let describer = TopicDescriber(request, shared: shared, cluster: cluster)
         var left = max(1, min(Int(message.responsePartitionLimit), shared.limits.metadata.describedPartitionsMax))
         var response = DescribeTopicPartitionsResponse()
         for name in names where message.cursor.map({ Name(name) >= Name($0.topicName) }) ?? true {

@@ -30,6 +30,8 @@ public struct MetadataLimits: Sendable {
     public var configuredGroupsMax = 10_000
     /// Partitions in one answer of DescribeTopicPartitions (Kafka: `max.request.partition.size.limit`); the rest comes by its cursor.
     public var describedPartitionsMax = 2000
+    /// Partitions in a Metadata response that a core describes itself. A worker thread describes and encodes a larger one.
+    public var inlinePartitionsMax = 2000
 
     public init() {}
 

@@ -30,29 +30,63 @@ extension Request {
     ///
     /// A message that cannot be encoded closes the connection. Strings above Kafka's limit are shortened.
     package func respond(_ message: some ResponseMessage) {
-        let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
-        guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else {
-            return send(message)
-        }
-        throttled.throttleTimeMs = Int32(clamping: (context.throttle + .nanoseconds(999_999)).milliseconds)
-        send(throttled)
-    }
-
-    private func send(_ message: some ResponseMessage) {
         guard connection.isOpen else { return }
         let connections = connection.coreConnections
+        send(Self.encode(completed(message), id: responseID, version: version, with: &connections.writer))
+    }
+
+    /// Like ``respond(_:)`` for a very large response. A worker thread adds the bulk of it with `fill`, and encodes it.
+    func respond<Message: ResponseMessage>(
+        _ message: Message, on workers: RequestWorkers, filling fill: @escaping @Sendable (inout Message) -> Void
+    ) {
+        guard connection.isOpen else { return }
+        workers.run(for: self, isLarge: true) { [message = completed(message), id = responseID, version] in
+            var message = message
+            fill(&message)
+            var writer = WireWriter(capacity: 4096)
+            writer.shortensStrings = true
+            return Self.encode(message, id: id, version: version, with: &writer)
+        } done: { encoded, _ in
+            if connection.isOpen { send(encoded) }
+        }
+    }
+
+    private var responseID: Int32 { connection.isForwarded && context.isInDoubt ? ForwardingChannel.correlationInDoubt : correlationID }
+
+    /// Adds the authorization errors and the throttle time.
+    private func completed<Message: ResponseMessage>(_ message: Message) -> Message {
+        let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
+        guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else { return message }
+        throttled.throttleTimeMs = Int32(clamping: (context.throttle + .nanoseconds(999_999)).milliseconds)
+        return throttled as? Message ?? message
+    }
+
+    private enum Encoded: Sendable {
+        case frame(WireOutput, firstError: ErrorCode)
+        case failure(String)
+    }
+
+    private static func encode(_ message: some ResponseMessage, id: Int32, version: Int16, with writer: inout WireWriter) -> Encoded {
         do {
-            let id = connection.isForwarded && context.isInDoubt ? ForwardingChannel.correlationInDoubt : correlationID
-            let frame = try message.frame(correlationId: id, version: version, with: &connections.writer)
+            let frame = try message.frame(correlationId: id, version: version, with: &writer)
+            return .frame(frame, firstError: writer.firstError)
+        } catch {
+            return .failure("cannot encode the response \(type(of: message)) v\(version): \(error)")
+        }
+    }
+
+    private func send(_ encoded: Encoded) {
+        let connections = connection.coreConnections
+        switch encoded {
+        case .frame(let frame, let firstError):
             // The entry node counts a forwarded request.
-            if !connection.isForwarded { connections.meter.answered(apiKey, receivedAt: receivedAt, error: connections.writer.firstError) }
+            if !connection.isForwarded { connections.meter.answered(apiKey, receivedAt: receivedAt, error: firstError) }
             if context.hasRefusedWork {
                 connections.report(
                     .oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
             }
             connection.answer(slot, frame)
-        } catch {
-            connection.close(.server("cannot encode the response \(type(of: message)) v\(version): \(error)"))
+        case .failure(let reason): connection.close(.server(reason))
         }
     }
 

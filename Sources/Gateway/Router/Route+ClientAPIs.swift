@@ -12,7 +12,7 @@ extension Route {
         Route {
             MetadataHandler(
                 shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, leaderWaits: $0.leaderWaits,
-                topicCreator: $0.topicCreator)
+                topicCreator: $0.topicCreator, workers: $0.workers)
         },
 
         // Produce

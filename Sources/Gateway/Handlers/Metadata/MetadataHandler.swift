@@ -24,6 +24,7 @@ struct MetadataHandler: RequestHandler {
     let accessControl: AccessControl
     let leaderWaits: LeaderWaits
     let topicCreator: TopicCreator
+    let workers: RequestWorkers
 
     static func admit(_ message: inout MetadataRequest, for access: Access) -> Admission<MetadataResponse> {
         // `handle` authorizes the topics. Removing them here could empty the list, which in v0 requests all topics.
@@ -93,28 +94,31 @@ struct MetadataHandler: RequestHandler {
     // MARK: - Responses
 
     private func respondAll(_ message: MetadataRequest, _ request: Request) {
-        let describer = makeDescriber(message, request)
         var response = describeCluster(message, request)
         let image = cluster.metadata
         let access = accessControl.access(of: request)
-        response.topics = image.topicNamesInOrder.filter { access.shows(.topic, $0) }.compactMap { image.topics[$0] }.map(
-            describer.describe)
-        request.respond(response)
+        let records = image.topicNamesInOrder.filter { access.shows(.topic, $0) }.compactMap { image.topics[$0] }
+        response.topics = records.map { Self.known($0, operationsOf: message.includeTopicAuthorizedOperations ? access : nil) }
+        respond(response, withPartitionsOf: records, request)
     }
 
     private func respond(
         _ asked: [MetadataRequest.MetadataRequestTopic], failures: [String: OperationError], _ message: MetadataRequest, _ request: Request
     ) {
-        let describer = makeDescriber(message, request)
         let image = cluster.metadata
         var response = describeCluster(message, request)
+        let access = message.includeTopicAuthorizedOperations ? accessControl.access(of: request) : nil
         var seen: Set<TopicKey> = []
+        var records: [TopicRecord?] = []
         for topic in asked {
             let record = Self.record(of: topic, image)
             let name = record?.name ?? topic.name
             guard seen.insert(TopicKey(id: record?.id ?? topic.topicId, name: name.map(Name.init))).inserted else { continue }
-            response.topics.append(record.map(describer.describe) ?? Self.unknown(topic, failures))
+            response.topics.append(record.map { Self.known($0, operationsOf: access) } ?? Self.unknown(topic, failures))
+            records.append(record)
         }
+        guard cluster.presence.lacksMajority(image.nodes.keys) else { return respond(response, withPartitionsOf: records, request) }
+        TopicDescriber(request, shared: shared, cluster: cluster).addPartitions(of: records, to: &response)
         let leaderless = response.topics.flatMap {
             $0.partitions.lazy.filter { $0.leaderId < 0 }.map { $0.replicaNodes.map { NodeID($0) } }
         }
@@ -122,9 +126,25 @@ struct MetadataHandler: RequestHandler {
         request.respond(response)
     }
 
-    private func makeDescriber(_ message: MetadataRequest, _ request: Request) -> TopicDescriber {
-        let access = message.includeTopicAuthorizedOperations ? accessControl.access(of: request) : nil
-        return TopicDescriber(request, access: access, shared: shared, cluster: cluster)
+    private func respond(_ response: MetadataResponse, withPartitionsOf records: [TopicRecord?], _ request: Request) {
+        let describer = TopicDescriber(request, shared: shared, cluster: cluster)
+        guard records.reduce(0, { $0 + ($1?.partitions.count ?? 0) }) <= shared.limits.metadata.inlinePartitionsMax else {
+            return request.respond(response, on: workers) { describer.addPartitions(of: records, to: &$0) }
+        }
+        var response = response
+        describer.addPartitions(of: records, to: &response)
+        request.respond(response)
+    }
+
+    /// A topic without its partitions.
+    /// - Parameter access: nil if the client has not requested its authorized operations.
+    private static func known(_ topic: TopicRecord, operationsOf access: Access?) -> MetadataResponse.MetadataResponseTopic {
+        .with {
+            $0.name = topic.name
+            $0.topicId = topic.id
+            $0.isInternal = TopicName.isInternal(topic.name)
+            if let access { $0.topicAuthorizedOperations = access.operations(on: .topic, topic.name) }
+        }
     }
 
     private struct TopicKey: Hashable {

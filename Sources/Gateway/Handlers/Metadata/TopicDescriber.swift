@@ -5,7 +5,7 @@ package import KafkaProtocol
 import Replication
 
 /// Describes topics and partitions to one client, for Metadata and DescribeTopicPartitions.
-package struct TopicDescriber {
+package struct TopicDescriber: Sendable {
     package struct Partition {
         package var error: ErrorCode
         package var leader: Int32
@@ -16,39 +16,33 @@ package struct TopicDescriber {
     }
 
     private let leaders: LeaderTable
-    private let image: MetadataImage
-    private let listener: String
+    /// The nodes that have the client's listener.
+    private let listening: Set<NodeID>
     private let isSingleAddress: Bool
     private let version: Int16
-    /// Nil if the client has not requested its authorized operations.
-    private let access: Access?
     private let lost: Set<NodeID>
     /// The nodes that responses omit. They must not appear as leaders either, or kafka-python looks for them forever.
     private let absent: Set<NodeID>
     private let presence: Presence
     private let sync: SyncTable.View
 
-    /// - Parameter access: nil if the client has not requested its authorized operations.
-    package init(_ request: Request, access: Access?, shared: GatewayShared, cluster: ClusterState) {
+    package init(_ request: Request, shared: GatewayShared, cluster: ClusterState) {
         self.leaders = shared.leaders
-        self.image = cluster.metadata
-        self.listener = request.context.listener.rawValue
+        let listener = request.context.listener.rawValue
+        self.listening = Set(cluster.metadata.nodes.values.lazy.filter { $0.endpoint(listener: listener) != nil }.map(\.id))
         self.isSingleAddress = shared.isSingleAddress(request.context.listener)
         self.version = request.version
-        self.access = access
         self.lost = shared.nodes.lost
         self.absent = cluster.unlistedNodes
         self.presence = cluster.presence
         self.sync = shared.sync.view
     }
 
-    func describe(_ topic: TopicRecord) -> MetadataResponse.MetadataResponseTopic {
-        .with {
-            $0.name = topic.name
-            $0.topicId = topic.id
-            $0.isInternal = TopicName.isInternal(topic.name)
-            if let access { $0.topicAuthorizedOperations = access.operations(on: .topic, topic.name) }
-            $0.partitions = partitions(of: topic).enumerated().map { index, partition in
+    /// Fills in the partitions of a response's topics.
+    /// - Parameter records: of the response's first topics, in order; nil for an unknown topic.
+    func addPartitions(of records: [TopicRecord?], to response: inout MetadataResponse) {
+        for case (let place, let topic?) in records.enumerated() {
+            response.topics[place].partitions = partitions(of: topic).enumerated().map { index, partition in
                 .with {
                     $0.errorCode = partition.error
                     $0.partitionIndex = Int32(index)
@@ -73,14 +67,12 @@ package struct TopicDescriber {
 
     private func describe(_ partition: PartitionRecord, _ leader: LeaderTable.Leader?) -> Partition {
         let replicas = partition.replicas.map(\.rawValue)
-        let offline = partition.replicas.filter {
-            lost.contains($0) || !isSingleAddress && image.nodes[$0]?.endpoint(listener: listener) == nil
-        }
-        .map(\.rawValue)
+        let offline = partition.replicas.filter { lost.contains($0) || !isSingleAddress && !listening.contains($0) }.map(\.rawValue)
         let lacking = leader.map { sync.lacking(partition.group, ledBy: $0.node).map(\.rawValue) } ?? []
         var described = Partition(
             error: .none, leader: -1, epoch: leader?.term.leaderEpoch ?? -1, replicas: replicas,
-            inSync: replicas.filter { !offline.contains($0) && !lacking.contains($0) }, offline: offline)
+            inSync: offline.isEmpty && lacking.isEmpty ? replicas : replicas.filter { !offline.contains($0) && !lacking.contains($0) },
+            offline: offline)
         if isSingleAddress {
             // The entry node waits for an election itself. Without an epoch, a leader change does not make clients validate their offsets.
             let isLed = leader != nil || !presence.lacksMajority(partition.replicas)
@@ -91,7 +83,7 @@ package struct TopicDescriber {
             return described
         }
         let isAbsent = leader.map { absent.contains($0.node) } ?? true
-        if let leader, !isAbsent, image.nodes[leader.node]?.endpoint(listener: listener) != nil {
+        if let leader, !isAbsent, listening.contains(leader.node) {
             described.leader = leader.node.rawValue
         } else if isAbsent {
             described.error = .leaderNotAvailable
