@@ -1,5 +1,6 @@
 import Environment
 package import Journal
+import Replication
 package import Storage
 import Synchronization
 
@@ -11,7 +12,14 @@ extension Node {
 
     /// Every partition that has a replica here, in no order.
     package func partitions(_ done: @escaping @Sendable ([PartitionReport]) -> Void) {
-        ask({ $0.engine.report }) { done($0.flatMap { $0 }) }
+        let answers = Answers<[[PartitionReport]]>(count: inboxes.count)
+        for (index, inbox) in inboxes.enumerated() {
+            inbox.post { core in
+                core.reportPartitions(core.replication.groups[...], after: []) { slices in
+                    if let all = answers.add(slices, at: index) { done(Array(all.joined().joined())) }
+                }
+            }
+        }
     }
 
     package var journalStatistics: JournalStatistics { journal.statistics }
@@ -24,6 +32,21 @@ extension Node {
         let answers = Answers<Answer>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
             inbox.post { core in if let all = answers.add(question(core), at: index) { done(all) } }
+        }
+    }
+}
+
+extension NodeCore {
+    /// Reports a slice of the partitions per turn.
+    fileprivate func reportPartitions(
+        _ groups: ArraySlice<RaftGroupID>, after earlier: [[PartitionReport]], done: @escaping @Sendable ([[PartitionReport]]) -> Void
+    ) {
+        let slice = groups.prefix(max(1, context.node.configuration.limits.raft.groupsPerTurn))
+        let (reports, rest) = (earlier + [slice.compactMap { engine.report($0) }], groups.dropFirst(slice.count))
+        guard !rest.isEmpty else { return done(reports) }
+        // A job that the core posted to itself would run before the core reads its sockets again.
+        context.environment.readLane.run { [inbox = context.node.inboxes[index]] in
+            inbox.post { $0.reportPartitions(rest, after: reports, done: done) }
         }
     }
 }

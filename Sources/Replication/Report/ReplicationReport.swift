@@ -60,18 +60,23 @@ extension ReplicationCore {
         for (kind, count) in tally.electionsWon { report.counts[kind]?.electionsWon = count }
         for (kind, durations) in tally.commits { report.counts[kind]?.commits = durations }
         let lost = nodes.lost
-        for (group, replica) in replicas {
-            let look = replica.raft.look()
-            let kind = GroupKind(group)
-            if look.term.rawValue > report.counts[kind]?.termMax ?? 0 { report.counts[kind]?.termMax = look.term.rawValue }
-            if case .leader = replica.announcedRole {
-                report.counts[kind]?.led += 1
-                if isBehind(replica, lost, &report.lag) || lacking[group] != nil { report.counts[kind]?.underReplicated += 1 }
-            } else if let leader = look.leader, leader != voter, !lost.contains(leader.node) {
-                report.counts[kind]?.followed += 1
-            } else {
-                report.counts[kind]?.leaderless += 1
+        for kind in GroupKind.allCases {
+            var counts = ReplicationReport.Counts()
+            for (group, replica) in replicas where GroupKind(group) == kind {
+                let look = replica.raft.look()
+                counts.termMax = max(counts.termMax, look.term.rawValue)
+                if case .leader = replica.announcedRole {
+                    counts.led += 1
+                    // No member of a sleeping group lags.
+                    let isKnown = !look.needsTicks && lost.isEmpty && report.lag.count >= presence.living.count
+                    if !isKnown && isBehind(replica, lost, &report.lag) || lacking[group] != nil { counts.underReplicated += 1 }
+                } else if let leader = look.leader, leader != voter, !lost.contains(leader.node) {
+                    counts.followed += 1
+                } else {
+                    counts.leaderless += 1
+                }
             }
+            report.counts[kind]? += counts
         }
         return report
     }
