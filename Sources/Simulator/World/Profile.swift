@@ -70,6 +70,16 @@ struct Profile: Sendable {
         draw(using: &random)
     }
 
+    /// Lowers limits so that a few partitions take the paths that otherwise only thousands take.
+    mutating func crowd(seed: UInt64) {
+        // A closed file whose unsynced bytes are damaged stops the node.
+        if !hasBitRot { limits.recordLog.openFilesMax = 1 }
+        limits.disk.checkpointsMax = seed.isMultiple(of: 2) ? 1 : 2
+        limits.raft.groupsPerTurn = seed.isMultiple(of: 2) ? 1 : 2
+        limits.raft.ticksMax = 2
+        limits.metadata.inlinePartitionsMax = 1
+    }
+
     /// Sends all clients that speak the Kafka protocol through a single-address listener.
     mutating func useSingleAddress(seed: UInt64) {
         hasSingleAddress = true

@@ -82,6 +82,7 @@ final class SimulatedWorld {
         if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
         if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
         if seed % 8 == 6, mutant == nil { profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed) }
+        if seed % 3 == 1, mutant == nil { profile.crowd(seed: seed) }
         adjust(&profile)
         if lost == nil { ConsumerGroupWorkload.adjust(&profile, seed: seed) }
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
