@@ -2,10 +2,10 @@ import Dispatch
 import Foundation
 
 /// Waits for POSIX signals, or runs handlers for them.
-enum Signals {
+package enum Signals {
     /// Returns at the first SIGTERM or SIGINT. A second one ends the process at once.
     /// - Parameter watching: runs as soon as no such signal can be missed. A program may send one as soon as the node is ready.
-    static func termination(watching: () throws -> Void) async rethrows {
+    package static func termination(watching: () throws -> Void) async rethrows {
         let (signals, arrivals) = AsyncStream.makeStream(of: Void.self)
         for number in [SIGTERM, SIGINT] {
             signal(number, SIG_IGN)

@@ -52,7 +52,14 @@ struct CommandTests {
         #expect(StartPoint(argument: "42") == .offset(42))
         #expect(StartPoint(argument: "1970-01-01T00:00:01Z") == .timestamp(1000))
         #expect(StartPoint(argument: "1970-01-01T01:00:01.500+01:00") == .timestamp(1500))
-        for wrong in ["-1", "soon", "", "2026-13-40T00:00:00Z"] { #expect(StartPoint(argument: wrong) == nil) }
+        #expect(StartPoint(argument: "1970-01-02") == .timestamp(86_400_000))
+        #expect(StartPoint(argument: "1970-01-01 00:00:01Z") == .timestamp(1000))
+        #expect(StartPoint(argument: "@1500") == .timestamp(1500))
+        #expect(StartPoint.time("-1h30m500ms", after: 10_000_000) == 4_599_500)
+        #expect(StartPoint.time("-1w", after: 5) == 0)
+        for wrong in ["-1", "soon", "", "2026-13-40T00:00:00Z", "2026-02-31", "+1h", "-h", "-1y", "@-1", "-9223372036854775807s"] {
+            #expect(StartPoint(argument: wrong) == nil)
+        }
         for day in ["2026-02-31", "2026-02-29", "2100-02-29", "2026-04-31", "2026-01-00"] {
             #expect(StartPoint(argument: "\(day)T00:00:00Z") == nil)
         }

@@ -29,6 +29,14 @@ struct OutputBuffer {
         endLine()
     }
 
+    /// Appends part of a line.
+    mutating func append(_ part: ByteBuffer) {
+        bytes.writeImmutableBuffer(part)
+        if bytes.readableBytes >= Self.bytesMax { flush() }
+    }
+
+    mutating func append(_ part: String) { append(ByteBuffer(string: part)) }
+
     mutating func flush() {
         guard bytes.readableBytes > 0 else { return }
         Console.write(Data(bytes.readableBytesView))

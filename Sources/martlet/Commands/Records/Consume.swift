@@ -1,107 +1,183 @@
 import ArgumentParser
 import ClusterTools
 import KafkaClient
-import KafkaRecords
 
 struct Consume: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Read records and print them.",
         discussion: """
-            Without --follow, reading stops at the end offset that each partition had when the command started. No offsets are \
-            committed: each run starts at --from.
+            Without --follow, reading stops at the end offset that each partition had when the command started. Offsets are committed \
+            only with --group.
+
+            A time is 2026-11-22T10:00:00Z, a date (the start of that day in UTC), -1h30m (so long ago; ms, s, m, h, d or w), or \
+            milliseconds since the epoch.
+
+            --format replaces %t with the topic, %p the partition, %o the offset, %k the key, %v or %s the value, %K and %V their \
+            lengths, %h the headers, and %d or %T the timestamp. %k{hex}, %v{base64} and %d{iso} choose another form.
 
             EXAMPLES
               martlet consume orders
-              martlet consume orders --from latest --follow
+              martlet consume orders --last 10 --follow --output text
               martlet consume orders --from 42 --partition 0 --max 10 --output json
-              martlet consume orders --from 2026-11-22T10:00:00Z --output json
+              martlet consume orders payments --from -1h --until -30m --format '%t %d{iso} %k %v\\n'
+              martlet consume --regex 'orders-.*' --group audit --isolation read_committed
             """)
 
     enum Output: String, ExpressibleByArgument, CaseIterable {
         /// Each value on a line, as it is.
         case value
+        /// All fields of a record on a line, for people.
+        case text
         /// One JSON object for each record.
         case json
     }
 
+    enum Isolation: String, ExpressibleByArgument, CaseIterable {
+        case uncommitted = "read_uncommitted"
+        case committed = "read_committed"
+
+        init?(argument: String) {
+            let name = argument.lowercased().replacing("-", with: "_")
+            self.init(rawValue: name.hasPrefix("read_") ? name : "read_" + name)
+        }
+    }
+
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "The topic.") var topic: String
+    @Argument(help: ArgumentHelp("The topics. TOPIC:0,1 selects partitions of one topic.", valueName: "topic")) var topics: [String] = []
 
-    @Option(help: "earliest, latest, an offset, or a time such as 2026-11-22T10:00:00Z.") var from: StartPoint = .earliest
+    @Flag(name: .shortAndLong, help: "The topics are regular expressions, each of which must match a whole name.") var regex = false
 
-    @Option(name: .customLong("partition"), help: "Only this partition; may be repeated.") var partitions: [Int32] = []
+    @Option(
+        name: [.customShort("p", allowingJoined: true), .customLong("partition")],
+        help: ArgumentHelp("Only these partitions, separated by commas; may be repeated.", valueName: "partition"))
+    var partitions: [String] = []
 
-    @Option(name: .customLong("max"), help: "Stop after this many records.") var max: Int?
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp(
+            "Where to start: earliest (the default), latest, an offset, -N for N offsets before the end, or a time.", valueName: "position")
+    )
+    var from: String?
+
+    @Option(parsing: .unconditional, help: ArgumentHelp("Stop before this offset or time.", valueName: "position"))
+    var until: String?
+
+    @Option(
+        name: [.customShort("o", allowingJoined: true), .customLong("offset")], parsing: .unconditionalSingleValue,
+        help: ArgumentHelp("--from and --until as kcat and rpk write them: end, -5, 10:20, s@MS, e@MS, @-1h:end.", valueName: "range"))
+    var offsets: [String] = []
+
+    @Option(help: ArgumentHelp("Only the newest records of all partitions together, oldest first.", valueName: "count")) var last: Int?
+
+    @Option(
+        name: [.customShort("n", allowingJoined: true), .customLong("max")],
+        help: ArgumentHelp("Stop after this many records.", valueName: "count"))
+    var max: Int?
 
     @Flag(help: "Wait for new records at the end, until interrupted or --max is reached.") var follow = false
 
-    @Option(help: "value or json.") var output: Output = .value
+    @Option(
+        name: [.customShort("g"), .long],
+        help: "Read as a member of this consumer group, and commit what was printed. --from applies where no offset is committed.")
+    var group: String?
+
+    @Option(
+        name: [.long, .customLong("isolation-level")],
+        help: ArgumentHelp("read_committed leaves out aborted records, and stops before an open transaction.", valueName: "level"))
+    var isolation: Isolation = .uncommitted
+
+    @Option(help: "value (the default), text with all fields, or json.") var output: Output?
+
+    @Option(name: .shortAndLong, help: "A format string for each record.") var format: String?
+
+    @Option(
+        name: [.customShort("K", allowingJoined: true), .long],
+        help: ArgumentHelp("Print the key and this separator before each value.", valueName: "separator"))
+    var keySeparator: String?
+
+    @Option(name: [.customShort("D", allowingJoined: true), .long], help: "What to print after each value. Default: a newline.")
+    var delimiter: String?
+
+    // The spellings of kcat, rpk and kafka-console-consumer.
+    @Option(name: [.customShort("t"), .customLong("topic")], help: .private) var namedTopics: [String] = []
+    @Option(name: [.customShort("c", allowingJoined: true), .customLong("num"), .customLong("max-messages")], help: .private)
+    var count: Int?
+    @Option(name: .customShort("G"), help: .private) var kcatGroup: String?
+    @Flag(name: .customShort("J"), help: .private) var kcatJSON = false
+    @Flag(name: .customShort("e"), help: .private) var stopsAtEnd = false
+    @Flag(help: .private) var fromBeginning = false
+    @Flag(help: .private) var readCommitted = false
+
+    private var groupID: String? { group ?? kcatGroup }
 
     func validate() throws {
-        if let max, max < 1 { throw ValidationError("--max \(max): expected 1 or more") }
+        if let max = max ?? count, max < 1 { throw ValidationError("--max \(max): expected 1 or more") }
+        let (window, choice) = (try window(), try choice())
+        _ = try layout()
+        if follow, window.until != nil || stopsAtEnd { throw ValidationError("--follow excludes --until and -e") }
+        if let last {
+            guard (1...LastRecords.countMax).contains(last) else {
+                throw ValidationError("--last \(last): expected 1 to \(LastRecords.countMax); --from -\(last.magnitude) has no limit")
+            }
+            if groupID != nil { throw ValidationError("--last and --group exclude each other") }
+        }
+        if groupID == nil, offsets.contains("stored") { throw ValidationError("--offset stored needs --group") }
+        guard groupID != nil else { return }
+        if choice.namesPartitions { throw ValidationError("--group excludes --partition: the group assigns the partitions") }
+        _ = try window.groupStart()
     }
 
     func run() async throws {
+        let (window, choice) = (try window(), try choice())
+        let printer = RecordPrinter(try layout(), max: max ?? count)
+        // With kcat and rpk, `-o end` waits for new records.
+        let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
         try await cluster.withClient { client in
-            let known = try await client.retrying { () async throws(KafkaClientError) in try await client.topic(topic) }
-            var positions: [Int32: Int64] = [:]
-            var ends: [Int32: Int64] = [:]
-            for partition in partitions.isEmpty ? known.partitions.map(\.index) : partitions {
-                positions[partition] = try await from.offset(in: topic, partition, client)
-                if follow { continue }
-                let end = try await client.offset(of: .latest, in: topic, partition: partition)
-                ends[partition] = end
-                if case .offset(let offset) = from, offset > end {
-                    Console.note("partition \(partition) ends at \(end), before \(offset): nothing to read; --follow waits")
-                }
+            var options = ConsumerOptions()
+            (options.readsCommitted, options.retryTimeout) = (isolation == .committed || readCommitted, client.options.retryTimeout)
+            (options.recordsMax, options.fetchBytesMax, options.partitionBytesMax) = (.max, 8 << 20, 8 << 20)
+            let places = try await choice.places(client)
+            let watch = follows ? NewPartitionWatch(choice, known: places) : nil
+            if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, client) }
+            if let groupID {
+                options.start = try window.groupStart()
+                return try await GroupReader(client, group: groupID, options: options).read(places, following: watch, into: printer)
             }
-            var left = max ?? .max
-            while left > 0 {
-                let open = follow ? positions : positions.filter { $0.value < ends[$0.key] ?? 0 }
-                if open.isEmpty { break }
-                let fetched = try await client.fetch(topic, from: open, wait: .milliseconds(follow ? 500 : 100))
-                for (partition, result) in fetched.sorted(by: { $0.key < $1.key }) {
-                    let position = positions[partition] ?? 0
-                    positions[partition] = try show(try result.get(), partition, from: position, until: ends[partition] ?? .max, &left)
-                }
+            var ranges = try await window.ranges(in: places, client, committedOnly: options.readsCommitted)
+            if let last { ranges = try await LastRecords(count: last, client: client, options: options).narrow(ranges) }
+            for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !follows && range.start > range.logEnd {
+                Console.note("partition \(place) ends at \(range.logEnd), before \(range.start): nothing to read; --follow waits")
+            }
+            try await RangeReader(client, ranges, options: options).read(following: watch) { runs in
+                try await printer.print(last == nil ? runs.flatMap(\.records) : LastRecords.inOrderOfTime(runs))
+                return printer.left > 0
             }
         }
     }
 
-    /// The limit for the decompressed size of a batch.
-    private static let decompressedBytesMax = 512 << 20
+    private func noteOpenTransactions(in places: [TopicPartition], _ client: KafkaClient) async throws {
+        // In this order, a record that arrives between the two requests does not look like an open transaction.
+        let ends = try await client.offsets(of: .latest, in: places)
+        let stable = try await client.offsets(of: .latest, in: places, committedOnly: true)
+        let open = stable.filter { $0.value < ends[$0.key] ?? 0 }.sorted { $0.key < $1.key }.map { "\($0.key) at offset \($0.value)" }
+        if !open.isEmpty { Console.note("reading stops before an open transaction in \(open.abridged); --follow waits for its end") }
+    }
 
-    /// - Returns: the offset of the next fetch.
-    private func show(
-        _ fetched: FetchedRecords, _ partition: Int32, from start: Int64, until end: Int64, _ left: inout Int
-    ) throws -> Int64 {
-        var position = start
-        var lines = OutputBuffer()
-        // Print the records that were read, even if an error follows.
-        defer { lines.flush() }
-        let batches = try RecordBatch.all(in: fetched.bytes)
-        if batches.isEmpty, fetched.bytes.readableBytes > 0 {
-            throw KafkaClientError.invalid("partition \(partition) has no complete batch at offset \(position)")
+    private func choice() throws -> TopicChoice { try TopicChoice(topics + namedTopics, areExpressions: regex, partitions: partitions) }
+
+    private func window() throws -> ReadWindow {
+        if fromBeginning, from != nil { throw ValidationError("--from-beginning and --from exclude each other") }
+        return try ReadWindow(from: fromBeginning ? "earliest" : from, until: until, offsets: offsets)
+    }
+
+    private func layout() throws -> RecordPrinter.Layout {
+        let separates = keySeparator != nil || delimiter != nil
+        guard [output != nil && output != .value, kcatJSON, format != nil, separates].count(where: { $0 }) <= 1 else {
+            throw ValidationError("--output, --format and --key-separator or --delimiter exclude each other")
         }
-        for batch in batches where batch.header.nextOffset > position {
-            guard batch.hasValidChecksum else {
-                throw KafkaClientError.invalid(
-                    "the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
-            }
-            if !batch.header.isControl {
-                for record in try batch.records(limit: Self.decompressedBytesMax) where record.offset >= position && record.offset < end {
-                    guard left > 0 else { return position }
-                    switch output {
-                    case .value: lines.line(record.value?.readableBytesView)
-                    case .json: try lines.json(RecordLine(record, topic: topic, partition: partition))
-                    }
-                    left -= 1
-                    position = record.offset + 1
-                }
-            }
-            position = Swift.max(position, batch.header.nextOffset)
-        }
-        return position
+        if output == .json || kcatJSON || format == "json" { return .json }
+        if output == .text { return .text }
+        return .template(try format.map { try RecordTemplate($0) } ?? RecordTemplate(keySeparator: keySeparator, delimiter: delimiter))
     }
 }

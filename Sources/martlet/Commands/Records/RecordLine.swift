@@ -5,7 +5,9 @@ import NIOCore
 /// A record as JSON. Bytes that are not UTF-8 are encoded in base64, in a field whose name says so.
 struct RecordLine: Encodable {
     struct Header: Encodable {
+        /// Always present. If it is not UTF-8, `nameBase64` has its exact bytes.
         var name: String
+        var nameBase64: String?
         var value: String?
         var valueBase64: String?
     }
@@ -33,7 +35,8 @@ struct RecordLine: Encodable {
         if !record.headers.isEmpty {
             headers = record.headers.map { header in
                 let (value, base64) = Self.text(header.value)
-                return Header(name: String(buffer: header.name), value: value, valueBase64: base64)
+                return Header(
+                    name: String(buffer: header.name), nameBase64: Self.text(header.name).base64, value: value, valueBase64: base64)
             }
         }
     }

@@ -1,0 +1,89 @@
+import ArgumentParser
+import ClusterTools
+import GroupAssignment
+import KafkaClient
+
+/// The topics and partitions that `consume` reads.
+struct TopicChoice {
+    private var named: [TopicSelection] = []
+    private var expressions: [TopicExpression] = []
+    /// The partitions to read of each topic that does not name its own; nil for all.
+    private let partitions: [Int32]?
+
+    init(_ topics: [String], areExpressions: Bool, partitions lists: [String]) throws {
+        if topics.isEmpty { throw ValidationError("name at least one topic") }
+        let numbers = try lists.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map { text in
+            guard let number = Int32(text), number >= 0 else { throw ValidationError("--partition \(text): expected 0 or more") }
+            return number
+        }
+        partitions = numbers.isEmpty ? nil : numbers
+        for topic in topics {
+            if areExpressions {
+                do { expressions.append(try TopicExpression(topic)) } catch { throw ValidationError("--regex \(topic): \(error)") }
+            } else if topic.contains(where: { "*^[|+".contains($0) }) {
+                throw ValidationError("\(topic) is not a topic name: add --regex if it is a regular expression, such as 'orders-.*'")
+            } else if var selection = TopicSelection(argument: topic) {
+                selection.partitions = selection.partitions ?? partitions
+                named.append(selection)
+            } else {
+                throw ValidationError("'\(topic)': expected TOPIC or TOPIC:PARTITION,PARTITION")
+            }
+        }
+    }
+
+    var namesPartitions: Bool { partitions != nil || named.contains { $0.partitions != nil } }
+
+    /// The chosen partitions, sorted.
+    ///
+    /// - Throws: if a named topic or partition does not exist, or if the expressions match nothing.
+    func places(_ client: KafkaClient) async throws -> [TopicPartition] {
+        var places: Set<TopicPartition> = []
+        for selection in named { places.formUnion(try await selection.places(client)) }
+        if !expressions.isEmpty { places.formUnion(try await existing(client)) }
+        if places.isEmpty, !expressions.isEmpty {
+            throw KafkaClientError.invalid(
+                "no topic\(partitions == nil ? "" : " with such a partition") matches \(expressions.map(\.text).abridged): an expression "
+                    + "must match the whole name, as 'orders.*' does; `martlet topics list` shows the existing topics")
+        }
+        return places.sorted()
+    }
+
+    /// The chosen partitions that exist now. Expressions do not match internal topics.
+    func existing(_ client: KafkaClient) async throws -> [TopicPartition] {
+        let names = expressions.isEmpty ? Set(named.map(\.topic)).sorted() : nil
+        let topics = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: names) }.topics
+        var wanted = named.map { (topic: $0.topic, partitions: $0.partitions) }
+        for expression in expressions {
+            let search = expression.search(topics.filter { !$0.isInternal }.map(\.name), stepsMax: TopicExpression.maximumSteps)
+            guard search.isComplete else { throw KafkaClientError.invalid("--regex \(expression.text) takes too long: simplify it") }
+            wanted += search.matches.map { (topic: $0, partitions: partitions) }
+        }
+        let indexes = Dictionary(topics.map { ($0.name, $0.partitions.map(\.index)) }) { first, _ in first }
+        return wanted.flatMap { topic, chosen in
+            (indexes[topic] ?? []).filter { chosen?.contains($0) ?? true }.map { TopicPartition(topic, $0) }
+        }
+    }
+}
+
+/// Finds the partitions and matching topics that are created while `consume --follow` runs.
+final class NewPartitionWatch {
+    private static let interval: Duration = .seconds(3)
+
+    private let choice: TopicChoice
+    private var known: Set<TopicPartition>
+    private var checked = ContinuousClock.now
+
+    init(_ choice: TopicChoice, known: [TopicPartition]) {
+        self.choice = choice
+        self.known = Set(known)
+    }
+
+    /// Returns each new partition once. It may be called often, because it asks the cluster only at intervals.
+    func newPartitions(_ client: KafkaClient) async throws -> [TopicPartition] {
+        guard ContinuousClock.now - checked >= Self.interval else { return [] }
+        let new = Set(try await choice.existing(client)).subtracting(known)
+        known.formUnion(new)
+        checked = .now
+        return new.sorted()
+    }
+}
