@@ -1,0 +1,298 @@
+"""`martlet consume` and `martlet produce`, against records that kcat and confluent-kafka write and read."""
+
+import base64
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import pty
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+
+import pytest
+from confluent_kafka import TopicPartition
+
+from adapters import offsets
+from adapters.confluent import Confluent
+from harness.node import DEADLINE, Node, binary
+from harness.records import Record, fresh
+from harness.waiting import until
+
+pytestmark = pytest.mark.sleeps(seconds=30)
+
+MINUTE = 60_000
+
+
+class Shell:
+    """The two commands and two other clients, all pointed at one node."""
+
+    def __init__(self, node: Node) -> None:
+        self.address = node.address
+        self.client = Confluent(node.address)
+
+    def command(self, *words: str) -> list[str]:
+        return [binary(), *words, "--bootstrap", self.address, "--timeout", str(DEADLINE)]
+
+    def run(self, *words: str, data: bytes = b"") -> subprocess.CompletedProcess[bytes]:
+        return subprocess.run(self.command(*words), input=data, capture_output=True, timeout=2 * DEADLINE)
+
+    def out(self, *words: str, data: bytes = b"") -> bytes:
+        done = self.run(*words, data=data)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def values(self, *words: str) -> list[str]:
+        return self.out("consume", *words).decode().split()
+
+    def failure(self, *words: str, data: bytes = b"") -> str:
+        done = self.run(*words, data=data)
+        assert done.returncode in (1, 64) and not done.stdout, done
+        assert b"trying again" not in done.stderr
+        return done.stderr.decode()
+
+    def kcat(self, *words: str, data: bytes = b"") -> bytes:
+        return subprocess.run(["kcat", "-q", "-b", self.address, *words], input=data, capture_output=True, check=True, timeout=DEADLINE).stdout
+
+    def topic(self, *partitions: list[Record], name: str = "", configs: dict[str, str] | None = None) -> str:
+        name = name or fresh("commands")
+        self.client.create_topic(name, max(1, len(partitions)), configs)
+        for index, records in enumerate(partitions):
+            if records:
+                offsets(self.client.produce(name, index, records))
+        return name
+
+    def records(self, topic: str, partition: int = 0) -> list[Record]:
+        start, end = self.client.watermarks(topic, partition)
+        return self.client.consume(topic, partition, start, end - start)
+
+    def pairs(self, topic: str) -> list[tuple[bytes | None, bytes | None]]:
+        return [(record.key, record.value) for record in self.records(topic)]
+
+    @contextlib.contextmanager
+    def following(self, path: pathlib.Path, *words: str) -> Iterator[subprocess.Popen[bytes]]:
+        with path.open("wb") as file, subprocess.Popen(self.command("consume", *words), stdout=file) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+
+@pytest.fixture
+def shell(martlet: Node) -> Shell:
+    return Shell(martlet)
+
+
+def texts(*values: object) -> list[Record]:
+    return [Record(str(value).encode()) for value in values]
+
+
+def awkward() -> list[Record]:
+    headers = (("same", b"1"), ("same", b"2"), ("null", None), ("empty", b""), ("binary", b"\xff\x00"))
+    return [
+        Record(bytes(range(256)), b"\x80key", headers, 1_700_000_000_123),
+        Record(None, b"tombstone", (), 1_700_000_000_000),
+        Record(b"", b"", (), 1),
+        Record(None, None, (), 1_700_000_000_001),
+        Record('\ufeff"a"\\\r\n\0\x1b[31m\u2028e\u0301😀'.encode(), "\ufeff".encode(), (), 1_700_000_000_002),
+    ]
+
+
+def test_a_round_trip_through_json_is_exact(shell: Shell) -> None:
+    source, copy = shell.topic(awkward(), [], awkward()[::-1]), shell.topic([], [], [])
+    lines = shell.out("consume", source, "--output", "json")
+    shell.out("produce", copy, "--input", "json", "-z", "zstd", data=lines)
+    for partition, sent in ((0, awkward()), (1, []), (2, awkward()[::-1])):
+        assert [dataclasses.replace(r, partition=None, offset=None, timestamp_type=None) for r in shell.records(copy, partition)] == sent
+    small = shell.topic()
+    assert "--repartition" in shell.failure("produce", small, "--input", "json", data=lines)
+    shell.out("produce", small, "--input", "json", "--repartition", "--timestamp", "1970-01-02", data=lines)
+    assert [record.timestamp for record in shell.records(small)] == [86_400_000] * 10
+
+
+def test_json_keeps_its_topic_a_binary_header_name_and_a_missing_timestamp(shell: Shell) -> None:
+    header = {"name": "\ufffd", "nameBase64": base64.b64encode(b"\xff").decode()}
+    line = {"topic": shell.topic(), "partition": 0, "offset": 0, "timestamp": -1, "value": "v", "headers": [header]}
+    shell.out("produce", "--input", "json", data=json.dumps(line).encode())
+    assert json.loads(shell.out("consume", str(line["topic"]), "-J")) == line
+
+
+def test_json_that_is_not_a_record_sends_nothing(shell: Shell) -> None:
+    topic = shell.topic()
+    for line, cause in [
+        ('{"key":"k","payload":"v"}', "unknown field 'payload'"),
+        ('{"value":{"a":1}}', "value must be a string"),
+        ('{"valueBase64":"*"}', "not valid base64"),
+        ('{"headers":[{"value":"v"}]}', "no name"),
+        ("{", "one JSON object on each line"),
+    ]:
+        said = shell.failure("produce", topic, "--input", "json", data=b'{"value":"good"}\n\n' + line.encode() + b"\n")
+        assert "line 3" in said and cause in said
+    assert shell.records(topic) == []
+
+
+def test_format_strings_print_what_kcat_prints(shell: Shell) -> None:
+    topic = shell.topic(awkward()[1:], [Record(b"v\xff", b"k", (("a", b"1"), ("b", None)), 1_700_000_000_123)])
+    for options in (["-f", r"%t [%p] %o %T %K:%k %S:%s %R <%h> 100%%\t\x41\n"], ["-K:"], ["-K", r"\t", "-D", ";"]):
+        for partition in ("0", "1"):
+            assert shell.out("consume", "-t", topic, "-p", partition, "-e", *options) == shell.kcat("-C", "-t", topic, "-p", partition, "-e", *options)
+    printed = shell.out("consume", f"{topic}:1", "-f", "%k{hex} %v{base64} %V %H %h{[%k=%v]} %d %d{iso} %d{strftime[%F]} %{%}")
+    assert printed == b"6b dv8= 2 2 [a=1][b=] 1700000000123 2023-11-14T22:13:20.123Z 2023-11-14 {}"
+    assert "%x is not supported" in shell.failure("consume", topic, "-f", "%x")
+    lines = shell.out("consume", topic, "--output", "text").decode().split("\n")
+    assert lines[0] == f"{topic}-0@0\t2023-11-14T22:13:20.000Z\tkey=tombstone\ttombstone"
+    assert lines[4:] == [f"{topic}-1@0\t2023-11-14T22:13:20.123Z\tkey=k\theader.a=1\theader.b\tvalue=0x76ff", ""]
+
+
+def test_only_a_terminal_gets_control_characters_escaped(shell: Shell) -> None:
+    topic = shell.topic([Record(b"\x1b[2J")])
+    assert shell.out("consume", topic) == b"\x1b[2J\n"
+    reading, writing = pty.openpty()
+    with os.fdopen(reading, "rb", buffering=0) as screen, os.fdopen(writing, "wb") as terminal:
+        subprocess.run(shell.command("consume", topic), stdout=terminal, check=True, timeout=DEADLINE)
+        assert screen.read(9) == rb"\u001b[2J"
+
+
+def test_ranges_of_offsets_and_times(shell: Shell) -> None:
+    now = int(time.time() * 1000)
+    times = [86_400_000, now - 150 * MINUTE, now - 100 * MINUTE, now - 40 * MINUTE, now]
+    topic = shell.topic([Record(b"%d" % index, timestamp=at) for index, at in enumerate(times)], configs={"retention.ms": "-1"})
+    for options, expected in [
+        ("--from 1 --until 3", "12"),
+        ("--from -1h", "34"),
+        ("--from -2h --until -1h10m", "2"),
+        ("--from 1970-01-03 -n 2", "12"),
+        (f"--from {times[2]} --until {times[4]}", "23"),
+        ("-o +1 -c1", "1"),
+        ("-o 2:4", "23"),
+        ("-o @-1h:end", "34"),
+        ("--from 9", ""),
+        ("--last 2 --until 4", "23"),
+    ]:
+        assert "".join(shell.values(topic, *options.split())) == expected, options
+    for options in ("-o -2", "-o -9", "-o end", f"-o s@{times[1]} -o e@{times[3]}"):
+        assert shell.out("consume", topic, "-e", *options.split()) == shell.kcat("-C", "-t", topic, "-e", *options.split()), options
+    assert "--output json" in shell.failure("consume", topic, "-o", "json")
+    assert "expected" in shell.failure("consume", topic, "--from", "2026-02-31")
+    shell.client.delete_records(topic, 0, 3)
+    assert "starts at offset 3" in shell.failure("consume", topic, "--from", "0")
+    assert shell.values(topic) == ["3", "4"]
+
+
+def test_the_last_records_are_the_newest_of_all_partitions(shell: Shell) -> None:
+    now = int(time.time() * 1000)
+    topic = shell.topic(*([Record(b"%d" % at, timestamp=now + at) for at in times] for times in ([1, 2, 6], [3, 5, 7], [], [0])))
+    assert shell.values(topic, "--last", "4") == ["3", "5", "6", "7"]
+    assert shell.values(topic, "--last", "99") == ["0", "1", "2", "3", "5", "6", "7"]
+    assert shell.values(topic, "-o", "-1", "-p", "0,3") == ["6", "0"]
+
+
+def test_read_committed_leaves_out_aborted_and_open_transactions(shell: Shell) -> None:
+    topic = shell.topic()
+    producer = shell.client.producer(**{"transactional.id": topic, "transaction.timeout.ms": 600_000})
+    producer.init_transactions(DEADLINE)
+    for value, end in (("committed", producer.commit_transaction), ("aborted", producer.abort_transaction), ("open", None)):
+        producer.begin_transaction()
+        producer.produce(topic, value, partition=0)
+        assert producer.flush(DEADLINE) == 0
+        if end:
+            end(DEADLINE)
+    assert shell.values(topic) == ["committed", "aborted", "open"]
+    done = shell.run("consume", topic, "--isolation", "read_committed")
+    assert (done.returncode, done.stdout) == (0, b"committed\n") and f"open transaction in {topic}-0 at offset 4" in done.stderr.decode()
+    assert shell.values(topic, "--isolation", "read_committed", "--last", "1") == ["committed"]
+    producer.abort_transaction(DEADLINE)
+
+
+def test_several_topics_and_a_pattern_that_finds_new_ones(shell: Shell, tmp_path: pathlib.Path) -> None:
+    prefix, printed = fresh("pattern"), tmp_path / "printed"
+    first, second = shell.topic(texts("a"), name=f"{prefix}-a"), shell.topic(texts("b"), name=f"{prefix}-b")
+    assert shell.values(second, first) == shell.values("-r", f"{prefix}-.*") == ["a", "b"]
+    assert "whole name" in shell.failure("consume", "-r", prefix)
+    with shell.following(printed, "-r", f"{prefix}-.*", "--follow", "-n", "4") as process:
+        until("the old records are printed", lambda: len(printed.read_text().split()) == 2)
+        shell.topic(texts("c"), name=f"{prefix}-c")
+        shell.kcat("-P", "-t", first, data=b"d\n")
+        assert process.wait(DEADLINE) == 0
+    assert sorted(printed.read_text().split()) == ["a", "b", "c", "d"]
+
+
+def test_a_group_commits_exactly_what_was_printed_and_is_left_on_a_signal(shell: Shell, tmp_path: pathlib.Path) -> None:
+    topic, group, printed = shell.topic(texts(0, 1, 2), texts(3, 4)), fresh("group"), tmp_path / "printed"
+    assert shell.values(topic, "-g", group, "-n", "2") == ["0", "1"]
+    assert shell.values(topic, "-g", group) == ["2", "3", "4"]
+    shell.kcat("-P", "-t", topic, "-p", "1", data=b"5\n")
+    with shell.following(printed, topic, "-g", group, "--follow") as process:
+        until("the new record is printed", lambda: printed.read_text() == "5\n")
+        process.send_signal(signal.SIGINT)
+        assert process.wait(DEADLINE) == 0
+    assert shell.client.admin().describe_consumer_groups([group])[group].result(DEADLINE).members == []
+    with contextlib.closing(shell.client.consumer(**{"group.id": group})) as consumer:
+        assert [place.offset for place in consumer.committed([TopicPartition(topic, 0), TopicPartition(topic, 1)], DEADLINE)] == [3, 3]
+
+
+def test_a_mistyped_topic_or_partition_is_not_retried(new_node: Callable[..., Node]) -> None:
+    shell = Shell(new_node({"auto.create.topics.enable": "false"}))
+    topic = shell.topic()
+    for command in ("consume", "produce"):
+        assert "does not exist" in shell.failure(command, topic + "x", data=b"v\n")
+        assert "has 1 partition" in shell.failure(command, topic, "-p", "1", data=b"v\n")
+
+
+def test_produce_says_when_it_creates_a_topic(shell: Shell) -> None:
+    topic = fresh("new")
+    assert b"created automatically" in shell.run("produce", topic, "--value", "v").stderr
+    assert shell.run("produce", topic, "--value", "v").stderr.decode() == f"1 record sent to {topic}\n"
+
+
+def test_lines_give_the_same_records_however_they_were_saved(shell: Shell) -> None:
+    topic, text = shell.topic(), "ké\tv😀\nk2\t\n"
+    windows = "\ufeff" + text.replace("\n", "\r\n")
+    for data in (text.encode(), windows.encode(), windows.encode("utf-16-le"), windows.encode("utf-16-be")):
+        shell.out("produce", topic, "--key-separator", r"\t", data=data)
+    assert "--encoding utf-16le" in shell.failure("produce", topic, data=text.encode("utf-16-le"))
+    assert "UTF-32" in shell.failure("produce", topic, data=text.encode("utf-32"))
+    shell.out("produce", topic, "-K", "\t", "--encoding", "utf-16le", data=text.encode("utf-16-le"))
+    shell.out("produce", topic, "--encoding", "binary", data=b"\xff\xfe\r\n")
+    assert shell.pairs(topic) == [("ké".encode(), "v😀".encode()), (b"k2", b"")] * 5 + [(None, b"\xff\xfe\r")]
+
+
+def test_a_separator_that_no_line_has_sends_nothing(shell: Shell) -> None:
+    topic = shell.topic()
+    assert "no line has the key separator ';'" in shell.failure("produce", topic, "-K", ";", data=b"a:1\nb:2\n")
+    done = shell.run("produce", topic, "-K:", data=b"plain\nb:2\n")
+    assert done.returncode == 0 and b"1 of 2 lines" in done.stderr
+    assert shell.pairs(topic) == [(None, b"plain"), (b"b", b"2")]
+
+
+def test_tombstones_files_and_delimiters(shell: Shell, tmp_path: pathlib.Path) -> None:
+    topic, file, contents = shell.topic(), tmp_path / "file", b"\xff\xfe" + bytes(range(256)) * 2000 + b"\r\n"
+    file.write_bytes(contents)
+    assert "No such file" in shell.failure("produce", topic, "--file", str(file), "--file", str(tmp_path / "missing"))
+    shell.out("produce", topic, "-k", "file", "--file", str(file), "--file", "-", data=b"a\nb\n")
+    shell.out("produce", topic, "-k", "one", "--tombstone", data=b"not read\n")
+    shell.out("produce", topic, "--tombstone", data=b"two\n\nthree\n")
+    assert shell.pairs(topic) == [(b"file", contents), (b"file", b"a\nb\n"), (b"one", None), (b"two", None), (b"three", None)]
+    ours, theirs, options, data = shell.topic(), shell.topic(), ("-K:", "-Z", "-D", ";", "-H", "h=1"), b"k:;:v;k:a\nb;"
+    shell.out("produce", "-t", ours, *options, data=data)
+    shell.kcat("-P", "-t", theirs, *options, data=data)
+    assert [(r.key, r.value, r.headers) for r in shell.records(ours)] == [(r.key, r.value, r.headers) for r in shell.records(theirs)]
+
+
+def test_batches_shrink_to_the_limit_of_the_topic_and_an_error_says_what_was_sent(shell: Shell) -> None:
+    topic, lines = shell.topic(configs={"max.message.bytes": "1000"}), [b"%0100d" % index for index in range(30)]
+    said = shell.failure("produce", topic, data=b"\n".join([*lines, b"x" * 2000, b"never"]))
+    assert "30 records sent" in said and "max.message.bytes" in said
+    assert [record.value for record in shell.records(topic)] == lines
+
+
+def test_keys_select_partitions_as_in_java_and_calls_without_keys_spread(shell: Shell) -> None:
+    topic, keys = shell.topic(*[[]] * 8), [b"key%d" % index for index in range(20)]
+    expected = shell.client.produce(topic, None, [Record(b"v", key) for key in keys])
+    shell.out("produce", topic, "-K:", data=b"".join(key + b":ours\n" for key in keys))
+    found = {line["key"].encode(): line["partition"] for line in map(json.loads, shell.out("consume", topic, "-J").splitlines()) if line["value"] == "ours"}
+    assert [found[key] for key in keys] == [partition for partition, _ in expected]
+    chosen = (json.loads(shell.out("produce", topic, "--value", "v", "--output", "json"))["partition"] for _ in range(20))
+    assert any(partition != 0 for partition in chosen)
