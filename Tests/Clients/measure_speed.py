@@ -1,0 +1,142 @@
+"""Compares the program under test with another build, under the same loads: `python measure_speed.py BASELINE`.
+
+Each round starts a fresh cluster of each program, in alternating order, so that a busy machine affects both alike. A topic of 1,000 partitions is always
+present. The program under test generates the load for both. Prints one JSON line for each load: the medians over the rounds, and their ratios to the baseline.
+CPU is that of all server processes, for one record, commit or transaction.
+"""
+
+import argparse
+import contextlib
+import dataclasses
+import json
+import pathlib
+import re
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+
+from harness.cluster import Cluster
+from harness.distance import DelayingRelay
+from harness.node import binary, free_ports
+from harness.waiting import DEADLINE
+
+TOPICS = {"narrow": 6, "wide": 1000}
+"""The number of partitions of each."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Load:
+    count: int
+    """Records, commits or transactions in one run."""
+    bench: str = ""
+    """The arguments of `martlet bench`, up to the count. If there are none, kcat produces keyed records of 100 bytes with an idempotent producer."""
+    topic: str = "narrow"
+
+
+LOADS = {
+    "bulk": Load(600_000),
+    "wide": Load(300_000, topic="wide"),
+    "singles": Load(12_000, "produce --connections 32 --depth 1 --batch-records 1 --records"),
+    "commits": Load(12_000, "commit --committers 32 --commits"),
+    "transactions": Load(1200, "transactions --producers 32 --transactions"),
+    "alone": Load(600, "produce --depth 1 --batch-records 1 --records"),
+    "pipelined": Load(30_000, "produce --partitions 1 --connections 8 --depth 64 --batch-records 1 --records"),
+}
+
+
+@contextlib.contextmanager
+def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, object]) -> Iterator[Cluster]:
+    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
+        cluster = Cluster(pathlib.Path(directory), nodes, settings)
+        stack.callback(cluster.end)
+        for node, peer in zip(cluster.nodes, cluster.peers.split(",")):
+            node.program = program
+            if round_trip_ms:
+                port = free_ports(1)[0]
+                node.arguments += ["--peer-listen", f"127.0.0.1:{port}"]
+                stack.callback(DelayingRelay(int(peer.rpartition(":")[2]), port, round_trip_ms / 2000).end)
+        cluster.start()
+        for topic, partitions in TOPICS.items():
+            cluster.nodes[0].martlet("topics", "create", topic, "--partitions", str(partitions))
+        cluster.wait_whole()
+        yield cluster
+
+
+def cpu_seconds(cluster: Cluster) -> float:
+    # This is the clock of clock_getcpuclockid(3). /proc counts only in steps of 10 ms.
+    return sum(time.clock_gettime(~node.pid << 3 | 2) for node in cluster.nodes)
+
+
+def wakeups(cluster: Cluster) -> int:
+    """How often the threads of all nodes have gone to sleep so far."""
+    count = 0
+    for node in cluster.nodes:
+        for status in pathlib.Path(f"/proc/{node.pid}/task").glob("*/status"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # An idle thread of the Swift runtime has ended.
+                count += int(re.findall(r"^voluntary_ctxt_switches:\s*(\d+)", status.read_text(), re.MULTILINE)[0])
+    return count
+
+
+def settle(cluster: Cluster) -> None:
+    """Waits until the nodes have finished the work that a load leaves behind, so that it counts for that load and not for the next."""
+    for _ in range(50):
+        before = cpu_seconds(cluster)
+        time.sleep(0.1)
+        if cpu_seconds(cluster) - before < 0.01:
+            return
+
+
+def generate(cluster: Cluster, load: Load, count: int) -> dict[str, float]:
+    """Runs a load, and returns its rate and, where the load generator reports it, its median latency."""
+    if load.bench:
+        command = [binary(), "bench", *load.bench.split(), str(count), "--topic", load.topic, "--bootstrap", cluster.address]
+        report = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True, timeout=DEADLINE).stdout)
+        assert not report.get("failed") and not report.get("failedRecords"), report
+        return {"per_second": count / report["seconds"], "latency_ms": report["latencyMs"]["p50"]}
+    lines = cluster.directory / "lines"
+    lines.write_text("".join(f"{number}:{number:0100}\n" for number in range(count)))
+    began = time.monotonic()
+    command = ["kcat", "-P", "-b", cluster.address, "-t", load.topic, "-K:", "-X", "enable.idempotence=true", "-l", str(lines)]
+    subprocess.run(command, check=True, timeout=DEADLINE)
+    return {"per_second": count / (time.monotonic() - began)}
+
+
+def measure(cluster: Cluster, load: Load, scale: float) -> dict[str, float]:
+    count = int(load.count * scale)
+    # The first records create the partitions' files, and the first commits and transactions find their coordinators.
+    generate(cluster, load, max(64, count // 20))
+    settle(cluster)
+    cpu, woken = cpu_seconds(cluster), wakeups(cluster)
+    figures = generate(cluster, load, count)
+    settle(cluster)
+    return {"cpu_us": (cpu_seconds(cluster) - cpu) * 1e6 / count, "wakeups": (wakeups(cluster) - woken) / count, **figures}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("baseline", help="the program to compare with, such as the last release")
+    parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS))
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--scale", type=float, default=1, help="multiplies the length of each run")
+    parser.add_argument("--round-trip-ms", type=float, default=0, help="between any two nodes, added by a relay")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for the program under test")
+    options = parser.parse_args()
+    sides = [("baseline", options.baseline, {}), ("tested", binary(), dict(setting.split("=", 1) for setting in options.set))]
+    runs: dict[tuple[str, str], list[dict[str, float]]] = {}
+    for number in range(options.rounds):
+        for side, program, settings in reversed(sides) if number % 2 else sides:
+            with running(program, options.nodes, options.round_trip_ms, settings) as cluster:
+                for name in options.loads:
+                    runs.setdefault((name, side), []).append(measure(cluster, LOADS[name], options.scale))
+    for name in options.loads:
+        medians = {side: {figure: statistics.median(run[figure] for run in runs[name, side]) for figure in runs[name, side][0]} for side, _, _ in sides}
+        ratios = {figure: round(median / medians["baseline"][figure], 2) for figure, median in medians["tested"].items()}
+        rounded = {side: {figure: float(f"{median:.3g}") for figure, median in figures.items()} for side, figures in medians.items()}
+        print(json.dumps({"load": name, "nodes": options.nodes, **rounded, "ratios": ratios}))
+
+
+if __name__ == "__main__":
+    main()
