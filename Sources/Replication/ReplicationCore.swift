@@ -34,7 +34,6 @@ public final class ReplicationCore {
     public var featureLevel = FeatureLevel.first
     let limits: Limits
     let mutant: Mutant?
-
     let voter: VoterID
     private let journal: Journal
     private let peers: any PeerLinks
@@ -45,7 +44,7 @@ public final class ReplicationCore {
     var ticking: [RaftGroupID: Replica] = [:]
     var nextTick: Instant?
     private var ready = Ready()
-    var outbound = Outbound()
+    var outbound: Outbound
     var announcements = LeaderAnnouncements()
     var submissions: JournalSubmissions
     public private(set) var entryMemory: EntryMemory
@@ -94,6 +93,7 @@ public final class ReplicationCore {
         self.mutant = mutant
         self.inbox = inbox
         self.random = environment.random(for: "replication-\(index)")
+        self.outbound = Outbound(limits.raft)
         self.submissions = JournalSubmissions(core: index)
         self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
@@ -180,8 +180,8 @@ public final class ReplicationCore {
         isBeforeItsPart = false
         if !dirty.isEmpty { askForTurn() }
         tellLeaders(at: now)
-        outbound.send(by: peers)
-        return Instant.earliest(Instant.earliest(nextTick, announcements.due), Instant.earliest(stalledUntil, fetchDue))
+        let nextSend = Instant.earliest(outbound.send(by: peers, at: now), announcements.due)
+        return Instant.earliest(Instant.earliest(nextTick, nextSend), Instant.earliest(stalledUntil, fetchDue))
     }
 
     func relieveMemory() { entryMemory.relieve(replicas) }

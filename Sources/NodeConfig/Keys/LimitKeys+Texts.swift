@@ -274,6 +274,10 @@ extension LimitKeys {
         "limits.raft.append-bytes-max": """
         Bytes of entries in one append message. A larger entry is sent alone.
         """,
+        "limits.raft.commit-notice-interval-ms": """
+        The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a \
+        busy node gets records up to this much later. Producers never wait for it.
+        """,
         "limits.raft.in-flight-appends-max": """
         Unacknowledged append messages per follower. At the limit the leader waits.
         """,

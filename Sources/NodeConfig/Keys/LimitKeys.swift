@@ -36,6 +36,7 @@ package enum LimitKeys {
         "limits.archive.stop-flush-max-ms": .duration(\.archive.stopFlushMax),
         "limits.archive.uploads-max": .count(\.archive.uploadsMax),
         "limits.archive.copies-bytes-max": .bytes64(\.archive.copiesBytesMax),
+        "limits.raft.commit-notice-interval-ms": .duration(\.raft.commitNoticeInterval),
         "limits.seaweedmq.stall-max-ms": .duration(\.seaweedmq.stallMax),
         "limits.snapshots.bytes-per-second": .bytes(\.snapshots.bytesPerSecond),
         "limits.record-log.tail-bytes-max": .bytes(\.recordLog.tailBytesMax),

@@ -3,29 +3,48 @@ import Raft
 
 /// The messages that a core sends at the end of its turn: one frame per peer and connection.
 struct Outbound {
-    private var control: [NodeID: PeerFrame] = [:]
-    private var bulk: [NodeID: PeerFrame] = [:]
+    /// A cluster has few nodes, so a search is cheaper than a dictionary.
+    private var frames: [(node: NodeID, frame: PeerFrame)] = []
+    private var notices: CommitNotices
+
+    init(_ limits: RaftLimits) { notices = CommitNotices(interval: limits.commitNoticeInterval) }
+
+    mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
+        if case .append(let append) = message.kind, notices.holds(append, in: message, of: group) { return }
+        add(PeerFrame.Message(group: group, message: message))
+    }
 
     /// All appends of a partition use the bulk connection, even empty ones. An append that overtook earlier entries would be rejected, and
     /// those entries would be sent again.
-    mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
-        let framed = PeerFrame.Message(group: group, message: message)
-        if case .append = message.kind, group.isPartition {
-            bulk[message.to.node, default: PeerFrame(.bulk)].messages.append(framed)
-        } else {
-            control[message.to.node, default: PeerFrame()].messages.append(framed)
-        }
+    private mutating func add(_ framed: PeerFrame.Message) {
+        var lane = PeerFrame.Lane.control
+        if case .append = framed.message.kind, framed.group.isPartition { lane = .bulk }
+        let place = place(of: lane, to: framed.message.to.node)
+        frames[place].frame.messages.append(framed)
     }
 
-    mutating func add(_ message: SnapshotMessage) { bulk[message.to.node, default: PeerFrame(.bulk)].snapshots.append(message) }
+    mutating func add(_ message: SnapshotMessage) {
+        let place = place(of: .bulk, to: message.to.node)
+        frames[place].frame.snapshots.append(message)
+    }
 
-    mutating func add(_ note: PeerNote, to node: NodeID) { control[node, default: PeerFrame()].notes.append(note) }
+    mutating func add(_ note: PeerNote, to node: NodeID) {
+        let place = place(of: .control, to: node)
+        frames[place].frame.notes.append(note)
+    }
 
-    mutating func send(by peers: any PeerLinks) {
-        for frames in [control, bulk] where !frames.isEmpty {
-            for (node, frame) in frames.sorted(by: { $0.key < $1.key }) { peers.send(frame, to: node) }
-        }
-        control.removeAll(keepingCapacity: true)
-        bulk.removeAll(keepingCapacity: true)
+    private mutating func place(of lane: PeerFrame.Lane, to node: NodeID) -> Int {
+        for place in frames.indices where frames[place].node == node && frames[place].frame.lane == lane { return place }
+        frames.append((node, PeerFrame(lane)))
+        return frames.count - 1
+    }
+
+    /// - Returns: when the messages that were held back must be sent; nil if there are none.
+    mutating func send(by peers: any PeerLinks, at now: Instant) -> Instant? {
+        for notice in notices.take(at: now) { add(notice) }
+        for (node, frame) in frames where frame.lane == .control { peers.send(frame, to: node) }
+        for (node, frame) in frames where frame.lane != .control { peers.send(frame, to: node) }
+        frames.removeAll(keepingCapacity: true)
+        return notices.due
     }
 }

@@ -40,6 +40,9 @@ final class ShardCluster {
 
     init(_ count: Int, limits: Limits = Limits(), faults: DiskFaults = .none, mutant: Mutant? = nil) throws {
         self.mutant = mutant
+        var limits = limits
+        // Time stands still while the cluster settles.
+        limits.raft.commitNoticeInterval = .zero
         self.limits = limits
         voters = (1...count).map { VoterID(node: NodeID(Int32($0)), directory: UInt64($0)) }
         for voter in voters {

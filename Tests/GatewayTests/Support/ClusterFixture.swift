@@ -57,6 +57,8 @@ final class ClusterFixture {
         (configuration.id, configuration.firstVoters, configuration.newDirectoryID) = (NodeID(id), voters, directory ?? UInt64(id))
         configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node-\(id)", port: 9092)]
         configuration.limits.groups.shards = 1
+        // Time stands still while frames are delivered.
+        configuration.limits.raft.commitNoticeInterval = .zero
         configure(&configuration)
         let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now)
         // Each call advances the seed. Without this, all nodes would draw the same election timeouts.

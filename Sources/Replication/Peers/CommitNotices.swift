@@ -1,0 +1,46 @@
+import Environment
+import Raft
+
+/// Holds back a core's appends that have no entries, so that they leave together, at most once per interval.
+///
+/// Such an append usually tells a follower only that earlier entries are committed. No response to a client waits for it, and the group's
+/// next append carries the same news. Delaying or dropping it is safe, because the network may do both to any Raft message.
+struct CommitNotices {
+    private struct Key: Hashable, Comparable {
+        var group: RaftGroupID
+        var node: NodeID
+
+        static func < (a: Key, b: Key) -> Bool { a.group == b.group ? a.node < b.node : a.group < b.group }
+    }
+
+    private let interval: Duration
+    private var held: [Key: RaftMessage] = [:]
+    private var lastSent: Instant?
+
+    init(interval: Duration) { self.interval = interval }
+
+    /// When the held notices may leave; nil if there are none.
+    var due: Instant? { held.isEmpty ? nil : lastSent.map { $0 + interval } ?? .origin }
+
+    /// Notes an outgoing append. It replaces the notice that is held for the same member.
+    /// - Returns: whether the append is held.
+    mutating func holds(_ append: Append, in message: RaftMessage, of group: RaftGroupID) -> Bool {
+        // Every node acts on the metadata that it has applied, so clients do wait for these notices.
+        guard group != .metadata else { return false }
+        let key = Key(group: group, node: message.to.node)
+        if append.entries.isEmpty {
+            held[key] = message
+        } else if !held.isEmpty {
+            held[key] = nil
+        }
+        return append.entries.isEmpty
+    }
+
+    /// Takes the notices if they are due. After a quiet interval they are due at once.
+    mutating func take(at now: Instant) -> [PeerFrame.Message] {
+        guard let due, due <= now else { return [] }
+        lastSent = now
+        defer { held = [:] }
+        return held.sorted { $0.key < $1.key }.map { PeerFrame.Message(group: $0.key.group, message: $0.value) }
+    }
+}
