@@ -23,7 +23,7 @@ extension ReplicationCore {
         let living = Set(nodes.living)
         for group in ticking.keys.sorted() {
             guard let replica = ticking[group] else { continue }
-            replica.raft.tick()
+            replica.raft.tick(sparesHeartbeats: true)
             letSleep(replica, living)
             markDirty(replica)
         }

@@ -28,4 +28,13 @@ struct Leading: Sendable {
     var wantsFlush = false
 
     func progressIndex(_ id: VoterID) -> Int? { progress.firstIndex { $0.id == id } }
+
+    /// Counts a tick, and returns whether a heartbeat is due.
+    /// - Parameter spares: wait longer while no message can have been lost. A heartbeat then only has to prevent an election.
+    mutating func tickHeartbeat(_ limits: RaftLimits, last: LogIndex, spares: Bool) -> Bool {
+        heartbeatElapsed += 1
+        guard heartbeatElapsed >= limits.heartbeatTicks else { return false }
+        guard spares, heartbeatElapsed < limits.electionTicks / 3, reads.isEmpty else { return true }
+        return !progress.allSatisfy { $0.match == last && $0.state == .replicate }
+    }
 }

@@ -16,7 +16,7 @@ extension RaftGroup {
     public var configurationIndex: LogIndex { membership.currentIndex ?? log.start.index }
     /// Whether this member leads and has committed an entry of its term. It then knows every committed entry, and may serve requests.
     public var isEstablished: Bool { role == .leader && commit >= leading.termStart }
-    /// Whether ``tick()`` has anything to do. False for a quiescent group, and for a leader without other members.
+    /// Whether ``tick(sparesHeartbeats:)`` has anything to do. False for a quiescent group, and for a leader without other members.
     public var needsTicks: Bool { !isQuiescent && !(role == .leader && leading.progress.isEmpty) && violation == nil }
 
     /// The state that the host checks after every step. It is `mutating` only to avoid copying a group stored in a class.

@@ -3,9 +3,10 @@ import Environment
 /// Timeouts, counted in the host's ticks.
 extension RaftGroup {
     /// Advances time by one tick, about 50 ms. Not needed while ``needsTicks`` is false.
-    public mutating func tick() {
+    /// - Parameter sparesHeartbeats: a leader whose members have its whole log sends only three heartbeats per election timeout.
+    public mutating func tick(sparesHeartbeats: Bool = false) {
         guard needsTicks else { return }
-        if role == .leader { return tickLeader() }
+        if role == .leader { return tickLeader(sparesHeartbeats) }
         electionElapsed += 1
         if electionElapsed >= electionTimeout + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
             if mayCampaign { return startCampaign() }
@@ -15,7 +16,7 @@ extension RaftGroup {
         }
     }
 
-    private mutating func tickLeader() {
+    private mutating func tickLeader(_ sparesHeartbeats: Bool) {
         electionElapsed += 1
         if electionElapsed >= Int32(clamping: limits.electionTicks) {
             electionElapsed = 0
@@ -34,8 +35,7 @@ extension RaftGroup {
                 leading.wantsFlush = true
             }
         }
-        leading.heartbeatElapsed += 1
-        if leading.heartbeatElapsed >= Int32(clamping: limits.heartbeatTicks) { broadcastHeartbeat() }
+        if leading.tickHeartbeat(limits, last: log.last.index, spares: sparesHeartbeats) { broadcastHeartbeat() }
     }
 
     /// Check-quorum (thesis §6.2): a leader steps down if no majority responds within an election timeout, so that clients go elsewhere.

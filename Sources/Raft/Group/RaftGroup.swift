@@ -2,7 +2,7 @@ public import Environment
 
 /// One member of one Raft group, as a plain value. It does no I/O, has no clock, and takes all randomness from the given generator.
 ///
-/// The host reports events (``step(_:)``, ``tick()``, ``propose(_:)-(ByteBuffer)``, ``persisted(_:)`` ...). Once per turn, it calls
+/// The host reports events (``step(_:)``, `tick`, ``propose(_:)-(ByteBuffer)``, ``persisted(_:)`` ...). Once per turn, it calls
 /// ``takeReady(into:)`` and does the work returned. Appends, commit indexes and read rounds are batched until then, so a turn sends at most
 /// a few messages per member, regardless of the number of proposals.
 ///

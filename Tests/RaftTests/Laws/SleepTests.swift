@@ -58,6 +58,23 @@ import Testing
         #expect(group.leader == (mutant == nil ? leader.id : nil))
     }
 
+    @Test func aLeaderSparesHeartbeatsOnlyWhileItsMembersHaveTheWholeLog() throws {
+        var group = try Self.sleepingLeader()
+        var ready = Ready()
+        group.wake()
+        group.takeReady(into: &ready)
+        func beats() -> Bool {
+            group.tick(sparesHeartbeats: true)
+            group.takeReady(into: &ready)
+            return ready.messages.contains { if case .heartbeat = $0.kind { true } else { false } }
+        }
+        let settled = [beats(), beats(), beats()]
+        #expect(settled == [false, false, true])
+        _ = try group.propose(ByteBuffer(string: "never acknowledged"))
+        let waiting = [beats(), beats()]
+        #expect(waiting == [true, true])
+    }
+
     @Test func aLeaderThatIsDeposedInItsSleepAwakes() throws {
         var group = try Self.sleepingLeader()
         // What it said before it fell asleep reached a candidate.
