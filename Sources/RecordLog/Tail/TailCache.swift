@@ -12,6 +12,8 @@ struct TailCache {
 
     /// Adjacent pieces are merged up to this size, so that many small appends do not produce responses with many buffers.
     static let unitedBytesMax = 32 << 10
+    /// An appended piece of this size is left as it is. Merging would copy it several times on every replica, and seldom helps a reader.
+    private static let keptBytesMin = 1 << 10
 
     /// The first cached offset; nil if the cache is empty.
     var startOffset: Int64? { head < pieces.count ? pieces[head].baseOffset : nil }
@@ -19,7 +21,7 @@ struct TailCache {
     mutating func append(_ piece: TailPiece) {
         byteCount += piece.bytes.readableBytes
         pieces.append(piece)
-        unite()
+        if piece.bytes.readableBytes < Self.keptBytesMin { unite() }
     }
 
     /// Drops the oldest pieces until at most `bytesMax` bytes are held.

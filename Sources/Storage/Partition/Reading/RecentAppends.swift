@@ -10,10 +10,11 @@ struct RecentAppends {
     private var newer: Mark?
 
     private static let ageMax: Duration = .seconds(60)
+    private static let markInterval = ageMax / 2
 
     /// The log ends at `offset`, and is about to grow.
     mutating func note(_ offset: Int64, at now: Instant) {
-        if let newer, now - newer.time < Self.ageMax / 2 { return }
+        if let newer, now - newer.time < Self.markInterval { return }
         (older, newer) = (newer, (offset, now))
     }
 
