@@ -9,6 +9,7 @@ package final class NodeCore: CoreBody {
     let context: CoreContext
     private let services: CoreServiceList
     private let opener: ReplicaOpener
+    private let replicationStep: ReplicationStep
 
     // The services that are also called outside their turn, for example by jobs from the core's inbox.
     let partitions: PartitionHost
@@ -33,6 +34,7 @@ package final class NodeCore: CoreBody {
         self.context = context
 
         opener = ReplicaOpener(context)
+        replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = PartitionFeatures()
         let leftovers = LeftoverCleaner(context, at: now)
         let archive = ArchiveUploader(context, features: features)
@@ -63,7 +65,7 @@ package final class NodeCore: CoreBody {
             connectionLimits,
             TopicConfigUpdater(context, features: features),
 
-            ReplicationStep(context.replication),
+            replicationStep,
 
             // After replication, so that they see the entries and the elections of this turn.
             metadata,
@@ -106,7 +108,7 @@ package final class NodeCore: CoreBody {
     }
 
     package func turn(at now: Instant) -> Instant? {
-        replication.turnBegins()
+        replicationStep.turnBegins()
         context.node.inboxes[index].drain(for: self)
         gateway.beginTurn(at: now)
         return services.turn(at: now)

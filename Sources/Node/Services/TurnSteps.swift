@@ -8,10 +8,20 @@ import Replication
 /// Steps the Raft groups, applies their committed entries, submits to the journal, and sends to the other nodes.
 final class ReplicationStep: CoreService {
     private let replication: ReplicationCore
+    private let peers: any PeerLinks
 
-    init(_ replication: ReplicationCore) { self.replication = replication }
+    init(_ replication: ReplicationCore, peers: any PeerLinks) { (self.replication, self.peers) = (replication, peers) }
 
-    func turn(at now: Instant) -> Instant? { replication.turn(at: now) }
+    /// Call it at the start of the core's turn. What the core sends from then on leaves together with the Raft messages.
+    func turnBegins() {
+        replication.turnBegins()
+        peers.holdFrames()
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        defer { peers.releaseFrames() }
+        return replication.turn(at: now)
+    }
 }
 
 /// Runs the timers of this node's requests to the controller. Runs on the home core.

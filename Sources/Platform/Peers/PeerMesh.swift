@@ -51,6 +51,8 @@ package final class PeerMesh: PeerLinks {
     private let hub: NIOLoopBoundBox<PeerHub?>
     /// Held while work is posted, so that none is posted to a loop that has shut down.
     private let isStopped = Mutex(false)
+    /// Each thread sees only its own value.
+    private nonisolated(unsafe) let held = ThreadSpecificVariable<HeldFrames>()
     private let listener = Mutex<(any Channel)?>(nil)
 
     package init(_ configuration: Configuration, log: @escaping @Sendable (LogLevel, String) -> Void) {
@@ -111,8 +113,26 @@ package final class PeerMesh: PeerLinks {
     package func forget(_ node: NodeID) { post { $0.forget(node) } }
 
     package func send(_ frame: PeerFrame, to node: NodeID) {
+        if frame.lane != .forwarding, let frames = held.currentValue, frames.isHolding { return frames.add(frame, to: node) }
+        if queue(frame, to: node) { post { $0.sendQueued() } }
+    }
+
+    package func holdFrames() {
+        let frames = held.currentValue ?? HeldFrames()
+        if held.currentValue == nil { held.currentValue = frames }
+        frames.isHolding = true
+    }
+
+    package func releaseFrames() {
+        var wake = false
+        held.currentValue?.release { frame, node in if queue(frame, to: node) { wake = true } }
+        if wake { post { $0.sendQueued() } }
+    }
+
+    /// - Returns: whether the caller must wake the hub's thread.
+    private func queue(_ frame: PeerFrame, to node: NodeID) -> Bool {
         switch outbox.add(frame, to: node) {
-        case .queued(let wake): if wake { post { $0.sendQueued() } }
+        case .queued(let wake): return wake
         case .full(let before):
             // Log the 1st, 2nd, 4th, 8th ... dropped frame.
             if before & (before + 1) == 0 {
@@ -120,6 +140,7 @@ package final class PeerMesh: PeerLinks {
             }
         case .noConnection: break
         }
+        return false
     }
 
     package var bytesQueued: Int { outbox.bytesQueued }

@@ -5,6 +5,12 @@ public protocol PeerLinks: Sendable {
     /// Frames of one lane to one peer arrive in sending order, if they arrive. May be called from any thread, and never blocks.
     func send(_ frame: PeerFrame, to node: NodeID)
 
+    /// Keeps back the control and bulk frames that the calling thread sends, until it calls ``releaseFrames()``. They then leave together,
+    /// with one wake-up of the transport's thread.
+    func holdFrames()
+
+    func releaseFrames()
+
     /// Sets a node's address. Called again whenever the metadata may have changed it.
     func learn(_ node: NodeID, host: String, port: Int)
 
@@ -18,6 +24,11 @@ public protocol PeerLinks: Sendable {
 extension PeerLinks {
     /// The default for transports without a queue.
     public var bytesQueued: Int { 0 }
+
+    /// The default for transports without a thread of their own.
+    public func holdFrames() {}
+
+    public func releaseFrames() {}
 
     /// The default for transports that need no addresses.
     public func learn(_ node: NodeID, host: String, port: Int) {}

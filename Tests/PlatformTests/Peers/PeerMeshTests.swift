@@ -68,6 +68,19 @@ import Testing
         for peer in [first, second] { try await peer.mesh.stop() }
     }
 
+    @Test func heldFramesLeaveInOrderWhenTheyAreReleased() async throws {
+        let first = try await TestPeer(1)
+        let second = try await TestPeer(2, peers: [first.address])
+        try await first.wait(for: "the other") { $0.connected.count == 1 }
+        first.mesh.holdFrames()
+        first.say(0..<200, bytes: 10, to: second.node)
+        #expect(first.mesh.bytesQueued == 0)
+        first.mesh.releaseFrames()
+        first.say(200..<201, to: second.node)
+        try await second.wait(for: "all notes") { $0.numbers["1 control"] == Array(0..<201) }
+        for peer in [first, second] { try await peer.mesh.stop() }
+    }
+
     /// The cores outlive the mesh. A queued frame would post a task to its loop, which has shut down.
     @Test func aStoppedMeshQueuesNothing() async throws {
         let first = try await TestPeer(1)
