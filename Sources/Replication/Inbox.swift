@@ -13,6 +13,8 @@ public final class Inbox<Owner: AnyObject>: Sendable {
     struct State {
         @usableFromInline var jobs: [Job] = []
         @usableFromInline var closed = false
+        /// Whether the core has been woken for the queued jobs.
+        @usableFromInline var isWoken = false
 
         @inlinable init() {}
     }
@@ -33,7 +35,25 @@ public final class Inbox<Owner: AnyObject>: Sendable {
         let wake = state.withLock { state in
             guard !state.closed else { return false }
             state.jobs.append(job)
-            return state.jobs.count == 1
+            defer { state.isWoken = true }
+            return !state.isWoken
+        }
+        if wake { host.wake(core: core) }
+    }
+
+    /// Like ``post(_:)``, for a sender that may have more jobs. It must call ``wakeForJobs()`` after the last one.
+    @inlinable
+    public func postWithoutWaking(_ job: @escaping Job) {
+        state.withLock { state in if !state.closed { state.jobs.append(job) } }
+    }
+
+    /// Wakes the core, unless it has taken the jobs or has been woken for them.
+    @inlinable
+    public func wakeForJobs() {
+        let wake = state.withLock { state in
+            guard !state.jobs.isEmpty, !state.isWoken else { return false }
+            state.isWoken = true
+            return true
         }
         if wake { host.wake(core: core) }
     }
@@ -45,6 +65,7 @@ public final class Inbox<Owner: AnyObject>: Sendable {
             guard !state.jobs.isEmpty else { return [] }
             let jobs = state.jobs
             state.jobs = []
+            state.isWoken = false
             return jobs
         }
         for job in jobs { job(owner) }

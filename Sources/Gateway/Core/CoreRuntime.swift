@@ -7,7 +7,7 @@ package final class CoreRuntime {
     package let index: Int
     package let environment: any NodeEnvironment
     let inbox: Inbox<GatewayCore>
-    private let inboxes: [Inbox<GatewayCore>]
+    let mail: CoreMail
 
     private var timers = Timers()
     /// The deadline for the next turn. Nil during a turn, because its end checks all timers.
@@ -18,14 +18,17 @@ package final class CoreRuntime {
         self.index = index
         self.environment = environment
         self.inbox = inboxes[index]
-        self.inboxes = inboxes
+        self.mail = CoreMail(of: index, cores: environment.cores, inboxes: inboxes)
     }
 
     package var now: Instant { environment.clock.now }
 
     // MARK: - The turn
 
-    func beginTurn() { turnBy = nil }
+    func beginTurn() {
+        turnBy = nil
+        mail.wakeReceivers(isInTurn: true)
+    }
 
     func fireTimers(at now: Instant) {
         for action in timers.due(at: now) { action() }
@@ -34,6 +37,7 @@ package final class CoreRuntime {
     /// - Parameter deadline: when something other than a timer needs the next turn.
     /// - Returns: when the next turn is due at the latest.
     func endTurn(nextBy deadline: Instant?) -> Instant? {
+        mail.wakeReceivers(isInTurn: false)
         let next = Instant.earliest(deadline, timers.next)
         turnBy = next ?? .distantFuture
         return next
@@ -67,15 +71,16 @@ package final class CoreRuntime {
         to core: Int, _ body: @escaping @Sendable (Part, @escaping (Value) -> Void) -> Void, done: @escaping (Value) -> Void
     ) {
         let ticket = tickets.issue(done)
-        let home = inbox
-        inboxes[core].post { owner in
-            body(Part.part(of: owner)) { result in home.post { $0.runtime.redeem(ticket, result) } }
+        let home = index
+        mail.post(to: core) { owner in
+            let mail = owner.runtime.mail
+            body(Part.part(of: owner)) { result in mail.post(to: home) { $0.runtime.redeem(ticket, result) } }
         }
     }
 
     /// Runs `body` with the part of type `Part` of another core, without a reply.
     fileprivate func post<Part: CorePart>(to core: Int, _ body: @escaping @Sendable (Part) -> Void) {
-        inboxes[core].post { body(Part.part(of: $0)) }
+        mail.post(to: core) { body(Part.part(of: $0)) }
     }
 
     /// Runs slow work on a worker thread. `done` gets the result on this core.

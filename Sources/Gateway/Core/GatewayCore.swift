@@ -107,6 +107,7 @@ package final class GatewayCore {
     /// Sends the responses. Call it after replication's part of the turn.
     /// - Returns: when the next turn is due at the latest.
     package func endTurn(at now: Instant) -> Instant? {
+        runtime.mail.wakeReceivers(isInTurn: true)
         leaderWaits.checkLeaders()
         let deadline = connections.endTurn(at: now)
         forwardingLinks.flush()
