@@ -64,7 +64,8 @@ final class DirectFile: DiskFile {
         }
         UnsafeMutableRawBufferPointer(rebasing: blocks[end...]).initializeMemory(as: UInt8.self, repeating: 0)
         try direct.write(at: start, [UnsafeRawBufferPointer(blocks)])
-        let last = PartialBlock(end: offset + Int64(count), bytes: Array(UnsafeRawBufferPointer(rebasing: blocks[end / block * block..<end])))
+        let last = PartialBlock(
+            end: offset + Int64(count), bytes: Array(UnsafeRawBufferPointer(rebasing: blocks[end / block * block..<end])))
         partial.withLock { $0 = last }
     }
 
