@@ -29,18 +29,18 @@ import Testing
     }
 
     @Test func anOffsetOptionIsReadAsKcatAndRpkReadIt() throws {
-        func time(_ milliseconds: Int64) -> ReadWindow.Position { .point(.timestamp(milliseconds)) }
-        let cases: [(String, ReadWindow.Position?, ReadWindow.Position?)] = [
+        func time(_ milliseconds: Int64) -> ReadBounds.Position { .point(.timestamp(milliseconds)) }
+        let cases: [(String, ReadBounds.Position?, ReadBounds.Position?)] = [
             ("beginning", .point(.earliest), nil), (":end", nil, .point(.latest)), ("-5", .beforeEnd(5), nil), ("+5", .afterStart(5), nil),
             ("3:7", .point(.offset(3)), .point(.offset(7))), ("3:", .point(.offset(3)), nil), ("s@5", time(5), nil), ("e@5", nil, time(5)),
             ("@-2s:-1s", time(8000), time(9000)), ("@1970-01-02:1s", time(86_400_000), time(86_401_000)),
             ("@1970-01-01T01:00:01+01:00", time(1000), nil), ("@1970-01-01T00:00:01Z:1970-01-01T01:00:02+01:00", time(1000), time(2000)),
         ]
         for (text, from, until) in cases {
-            #expect(try ReadWindow(from: nil, until: nil, offsets: [text], now: 10_000) == ReadWindow(from: from, until: until), "\(text)")
+            #expect(try ReadBounds(from: nil, until: nil, offsets: [text], now: 10_000) == ReadBounds(from: from, until: until), "\(text)")
         }
         for wrong in ["", "x", "7:3", "1:x", "s@x", "@1970-01-01T00:00:01Z:x"] {
-            #expect(throws: (any Error).self, "\(wrong)") { try ReadWindow(from: nil, until: nil, offsets: [wrong]) }
+            #expect(throws: (any Error).self, "\(wrong)") { try ReadBounds(from: nil, until: nil, offsets: [wrong]) }
         }
     }
 
@@ -61,7 +61,7 @@ import Testing
             var json = JSONRecords(ProducerRecord(topic: "t", value: nil), keepsPartitions: true)
             let readers: [() throws -> Void] = [
                 { _ = try RecordTemplate(text) },
-                { _ = try ReadWindow(from: nil, until: nil, offsets: [text]) },
+                { _ = try ReadBounds(from: nil, until: nil, offsets: [text]) },
                 { _ = try lines([0xFF, 0xFE].prefix(random(3)) + Array(text.utf8), inPiecesOf: 1 + random(4)) },
                 { _ = try json.take([ByteBuffer(string: "{" + text + "}")]) },
             ]

@@ -166,9 +166,9 @@ struct Consume: AsyncParsableCommand {
 
     private func choice() throws -> TopicChoice { try TopicChoice(topics + namedTopics, areExpressions: regex, partitions: partitions) }
 
-    private func window() throws -> ReadWindow {
+    private func window() throws -> ReadBounds {
         if fromBeginning, from != nil { throw ValidationError("--from-beginning and --from exclude each other") }
-        return try ReadWindow(from: fromBeginning ? "earliest" : from, until: until, offsets: offsets)
+        return try ReadBounds(from: fromBeginning ? "earliest" : from, until: until, offsets: offsets)
     }
 
     private func layout() throws -> RecordPrinter.Layout {

@@ -42,7 +42,7 @@ final class RangeReader {
                 guard try await take(gathered.sorted { $0.key < $1.key }.map { Run(place: $0.key, records: $0.value) }) else { break }
                 if let failure { throw failure }
                 guard let new = try await watch?.newPartitions(client), !new.isEmpty else { continue }
-                add(try await ReadWindow(from: nil, until: nil).ranges(in: new, client, committedOnly: options.readsCommitted))
+                add(try await ReadBounds(from: nil, until: nil).ranges(in: new, client, committedOnly: options.readsCommitted))
                 await disconnect()
             }
         } catch {

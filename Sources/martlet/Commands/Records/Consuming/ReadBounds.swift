@@ -14,7 +14,7 @@ struct ReadRange {
 }
 
 /// Where `consume` starts and stops, before that is resolved to offsets.
-struct ReadWindow: Equatable {
+struct ReadBounds: Equatable {
     enum Position: Equatable {
         case point(StartPoint)
         case afterStart(Int64)
@@ -28,7 +28,7 @@ struct ReadWindow: Equatable {
     var until: Position?
 }
 
-extension ReadWindow {
+extension ReadBounds {
     /// - Parameter offsets: the values of `--offset`, in the syntax of kcat or rpk.
     init(from: String?, until: String?, offsets: [String], now: Int64 = MachineClock().wallTime.milliseconds) throws {
         func read(_ flag: String, _ text: String) throws -> Position {
@@ -65,10 +65,10 @@ extension ReadWindow {
         return text.hasPrefix("-") ? .beforeEnd(-number) : .point(.offset(number))
     }
 
-    private static func window(_ text: String, _ now: Int64) -> ReadWindow? {
+    private static func window(_ text: String, _ now: Int64) -> ReadBounds? {
         if text.hasPrefix("s@") || text.hasPrefix("e@") {
             guard let time = position(String(text.dropFirst()), now) else { return nil }
-            return text.hasPrefix("s") ? ReadWindow(from: time, until: nil) : ReadWindow(from: nil, until: time)
+            return text.hasPrefix("s") ? ReadBounds(from: time, until: nil) : ReadBounds(from: nil, until: time)
         }
         let hasTimes = text.hasPrefix("@")
         let body = text.dropFirst(hasTimes ? 1 : 0)
@@ -90,10 +90,10 @@ extension ReadWindow {
             var base = now
             if case .point(.timestamp(let time))? = from, StartPoint.time(String(first), after: 0) ?? time == time { base = time }
             let until = read(second, after: base)
-            if from != nil || first.isEmpty, until != nil || second.isEmpty { return ReadWindow(from: from, until: until) }
+            if from != nil || first.isEmpty, until != nil || second.isEmpty { return ReadBounds(from: from, until: until) }
             if from != nil { return nil }
         }
-        return read(body, after: now).map { ReadWindow(from: $0, until: nil) }
+        return read(body, after: now).map { ReadBounds(from: $0, until: nil) }
     }
 
     /// Where a group starts in partitions that have no committed offset.
