@@ -34,7 +34,6 @@ public final class ReplicationCore {
     public var featureLevel = FeatureLevel.first
     let limits: Limits
     let mutant: Mutant?
-
     let voter: VoterID
     private let journal: Journal
     private let peers: any PeerLinks
@@ -46,7 +45,7 @@ public final class ReplicationCore {
     private var dirty = DirtyReplicas()
     let ticker: Ticker
     private var ready = Ready()
-    var outbound = Outbound()
+    var outbound: Outbound
     var announcements = LeaderAnnouncements()
     var submissions: JournalSubmissions
     let checkpointer: Checkpointer
@@ -98,6 +97,7 @@ public final class ReplicationCore {
         self.mutant = mutant
         self.inbox = inbox
         self.random = environment.random(for: "replication-\(index)")
+        self.outbound = Outbound(limits.raft)
         self.submissions = JournalSubmissions(core: index)
         self.checkpointer = Checkpointer(limits.disk)
         self.ticker = Ticker(limits.raft)
@@ -188,8 +188,8 @@ public final class ReplicationCore {
         if !dirty.isEmpty { askForTurn() }
         ticker.resume(at: now)
         tellLeaders(at: now)
-        outbound.send(by: peers)
-        return Instant.earliest(Instant.earliest(ticker.next, announcements.due), Instant.earliest(stalledUntil, fetchDue))
+        let nextSend = Instant.earliest(outbound.send(by: peers, at: now), announcements.due)
+        return Instant.earliest(Instant.earliest(ticker.next, nextSend), Instant.earliest(stalledUntil, fetchDue))
     }
 
     func relieveMemory() { entryMemory.relieve(replicas) }

@@ -78,9 +78,12 @@ final class Ticker {
             + take(from: .led, stretch: stretch, atMost: ticksMax)
         let living = Set(core.nodes.living)
         for replica in ticked {
-            replica.raft.tick()
-            letSleep(replica, after: replica.group.isPartition ? stretch : 1, living)
-            core.markDirty(replica)
+            let rounds = replica.group.isPartition ? stretch : 1
+            // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
+            replica.raft.tick(sparesHeartbeats: rounds <= 2)
+            letSleep(replica, after: rounds, living)
+            let raft = replica.raft.look()
+            if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.slowDisks.slow.isEmpty { core.markDirty(replica) }
         }
     }
 

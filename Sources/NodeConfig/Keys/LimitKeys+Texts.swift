@@ -208,6 +208,10 @@ extension LimitKeys {
         yet, unless the group rebalances first. Many clients try no other node until one or two requests have timed out, each \
         after 30 s.
         """,
+        "limits.journal.direct-bytes-max": """
+        Bytes of the largest write that bypasses the page cache, on ext4 and XFS. Larger writes use the page cache, and so do all with \
+        a limit of 1.
+        """,
         "limits.journal.free-bytes-reserve": """
         Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a \
         quarter of it. Votes, deletions and writes that were already accepted continue down to a sixteenth, and then use the \
@@ -279,6 +283,10 @@ extension LimitKeys {
         """,
         "limits.raft.append-bytes-max": """
         Bytes of entries in one append message. A larger entry is sent alone.
+        """,
+        "limits.raft.commit-notice-interval-ms": """
+        The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a \
+        busy node gets records up to this much later. Producers never wait for it.
         """,
         "limits.raft.groups-per-turn": """
         Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next \
