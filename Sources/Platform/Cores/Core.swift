@@ -21,6 +21,7 @@ final class Core: Sendable {
         /// The timer that runs the next turn unless the core is woken earlier. `deadline` is when it fires.
         var timer: Scheduled<Void>?
         var deadline = Instant.distantFuture
+        var wasLastTurnLong = false
     }
 
     init(index: Int, loop: any EventLoop, clock: any Environment.Clock) {
@@ -52,8 +53,18 @@ final class Core: Sendable {
             // Worker threads may still call this after the loop has shut down.
             guard !isStopped.load(ordering: .acquiring) else { return }
             // Another turn may have run meanwhile, and cleared the flag.
-            loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turn() } }
+            loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turnOrYield() } }
         }
+    }
+
+    private static let longTurn: Duration = .milliseconds(5)
+    private static let yieldTime: Duration = .microseconds(100)
+
+    /// The loop polls its sockets only when it has no task left. A core with a backlog wakes itself in every turn, so after a long turn the
+    /// next one is left to the timer.
+    private func turnOrYield() {
+        guard !isStopped.load(ordering: .acquiring) else { return }
+        if confined.value.wasLastTurnLong { arm(clock.now + Self.yieldTime) } else { turn() }
     }
 
     /// Reading a socket and handling its input takes about 20 us, so this many take about half a millisecond.
@@ -70,8 +81,10 @@ final class Core: Sendable {
         // Clear the flag before the body runs, so that any later wake-up causes another turn.
         isWoken.store(false, ordering: .sequentiallyConsistent)
         guard !isStopped.load(ordering: .acquiring), let body = confined.value.body else { return }
-        guard let next = body.turn(at: clock.now) else { return }
-        arm(next)
+        let now = clock.now
+        let next = body.turn(at: now)
+        confined.value.wasLastTurnLong = isWoken.load(ordering: .acquiring) && clock.now >= now + Self.longTurn
+        if let next { arm(next) }
     }
 
     /// Resets the timer only for an earlier deadline. Most deadlines move later (every heartbeat postpones one), and a timer that fires too
