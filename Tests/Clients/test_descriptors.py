@@ -40,6 +40,27 @@ def test_connections_leave_a_node_what_its_files_need(new_node):
     until("the node accepts connections again", lambda: node.answers(10))
 
 
+def test_a_node_serves_more_partitions_than_it_may_open_files(new_node):
+    node, partitions = new_node(start=False), 400
+    node.wrapper = ["prlimit", "--nofile=256:256"]
+    node.start()
+    topic = fresh("many")
+    with Wire(node.host, node.port) as wire:
+        # The limit on partitions follows the open files until the feature level has risen.
+        until("the topic is created", lambda: wire.create_topic(topic, partitions) == 0)
+        for offset in range(2):
+            assert all(wire.produce(topic, p, batch([f"{p}-{offset};".encode()])) == (0, offset) for p in range(partitions))
+    # First the journal restores the records, then the checkpoints of the graceful stop do.
+    for end in (node.kill, node.stop):
+        assert not end()
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            for p in range(partitions):
+                error, high_watermark, records = wire.fetch(topic, p, 0)
+                assert (error, high_watermark) == (0, 2) and f"{p}-0;".encode() in records and f"{p}-1;".encode() in records
+    assert "too many open files" not in node.log.read_text()
+
+
 def test_a_listener_that_gets_no_connection_rests(new_node):
     node = new_node()
     most = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0]

@@ -52,7 +52,9 @@ extension MetadataImage {
                     ? "Topic already has \(now) partition(s)"
                     : "The topic \(topic.name) currently has \(now) partition(s); \(increase.count) would not be an increase")
         }
-        guard added <= partitionsLeft, partitionCount + added <= limits.partitionLimit(at: featureLevel).count else { throw tooMany(added, limits) }
+        guard added <= partitionsLeft, partitionCount + added <= limits.partitionLimit(at: featureLevel).count else {
+            throw tooMany(added, limits)
+        }
         let factor = topic.partitions.first?.replicas.count ?? 1
         let replicas: [[NodeID]]
         if let assignments = increase.assignments {

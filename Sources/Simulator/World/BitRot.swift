@@ -17,6 +17,12 @@ struct BitRot {
         victim = Int.random(in: 0..<nodes, using: &random)
     }
 
+    static func adjust(_ profile: inout Profile) {
+        // With a second bad disk, the last healthy copy of a record could be lost.
+        profile.misfortunes.removeAll { $0 == .lostDisk }
+        (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
+    }
+
     /// Called at each audit.
     mutating func strike(in world: SimulatedWorld) {
         guard !world.isCalm, random.chance(0.15), let alive = world.nodes[victim].alive, !world.nodes[victim].disk.isDead,

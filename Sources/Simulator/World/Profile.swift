@@ -74,8 +74,8 @@ struct Profile: Sendable {
     mutating func crowd(seed: UInt64) {
         // A closed file whose unsynced bytes are damaged stops the node.
         if !hasBitRot { limits.recordLog.openFilesMax = 1 }
-        limits.disk.checkpointsMax = seed.isMultiple(of: 2) ? 1 : 2
-        limits.raft.groupsPerTurn = seed.isMultiple(of: 2) ? 1 : 2
+        limits.disk.checkpointsMax = seed.isMultiple(of: 4) ? 1 : 2
+        limits.raft.groupsPerTurn = seed.isMultiple(of: 4) ? 1 : 2
         limits.raft.ticksMax = 2
         limits.metadata.inlinePartitionsMax = 1
     }

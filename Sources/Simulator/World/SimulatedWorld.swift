@@ -82,14 +82,12 @@ final class SimulatedWorld {
         if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
         if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
         if seed % 8 == 6, mutant == nil { profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed) }
-        if seed % 3 == 1, mutant == nil { profile.crowd(seed: seed) }
         adjust(&profile)
         if lost == nil { ConsumerGroupWorkload.adjust(&profile, seed: seed) }
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
+        if seed % 6 == 4, mutant == nil { profile.crowd(seed: seed) }
         if profile.hasBitRot, profile.nodes > 2 {
-            // With a second bad disk, the last healthy copy of a record could be lost.
-            profile.misfortunes.removeAll { $0 == .lostDisk }
-            (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
+            BitRot.adjust(&profile)
             bitRot = BitRot(seed: seed, nodes: profile.nodes)
         }
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)

@@ -19,9 +19,6 @@ package struct PartitionReport: Sendable {
 }
 
 extension EmbeddedEngine {
-    /// All partitions, in no order.
-    package var report: [PartitionReport] { partitions.values.map(PartitionReport.init) }
-
     /// nil if the partition has no replica on this core.
     package func report(_ group: RaftGroupID) -> PartitionReport? { partitions[group].map(PartitionReport.init) }
 }

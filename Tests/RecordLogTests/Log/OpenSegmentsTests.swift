@@ -1,0 +1,71 @@
+import Environment
+import NIOCore
+import Simulator
+import Testing
+
+@testable import RecordLog
+
+@Suite struct OpenSegmentsTests {
+    /// Logs that share a cache of so many files.
+    private func logs(_ count: Int, filesMax: Int, segmentBytes: Int64 = 1 << 20) throws -> [LogFixture] {
+        var limits = RecordLogLimits()
+        limits.openFilesMax = filesMax
+        let open = OpenSegments(limits, sharedBy: 1)
+        return try (0..<count).map { _ in
+            let fixture = try LogFixture(.small(segmentBytes: segmentBytes))
+            fixture.log.openSegments = open
+            return fixture
+        }
+    }
+
+    private func openCount(_ fixtures: [LogFixture]) -> Int { fixtures.flatMap(\.log.segments).count { $0.file != nil } }
+
+    @Test(arguments: [400, 1 << 20] as [Int64])
+    func recordsOfClosedFilesSurviveAPowerLossAfterTheirCheckpoint(segmentBytes: Int64) throws {
+        let fixtures = try logs(5, filesMax: 2, segmentBytes: segmentBytes)
+        var written = ByteBuffer()
+        for first in stride(from: 0 as Int64, to: 30, by: 10) {
+            let batches = try TestBatch.row(from: first, count: 10)
+            written.writeImmutableBuffer(batches.bytes)
+            for fixture in fixtures {
+                try fixture.log.append(batches)
+                #expect(openCount(fixtures) <= 2)
+            }
+        }
+        for fixture in fixtures {
+            #expect(try fixture.log.checkpoint(applied: 30).isDurable)
+            #expect(openCount(fixtures) <= 2)
+            try fixture.reopen()
+            #expect(try fixture.log.readAll() == written)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func bytesThatAreLostWhileTheirFileIsClosedFailTheSync(isReopened: Bool) throws {
+        let fixtures = try logs(2, filesMax: 1)
+        let victim = fixtures[0]
+        try victim.log.append(TestBatch.row(from: 0, count: 2))
+        try victim.log.checkpoint(applied: 2)
+        try victim.log.append(TestBatch.row(from: 2, count: 2))
+        try fixtures[1].log.append(TestBatch.row(from: 0, count: 1))
+        #expect(openCount([victim]) == 0)
+        victim.corrupt(segmentName(0), at: victim.log.byteCount - 1)
+        if isReopened { try victim.log.append(TestBatch.row(from: 4, count: 1)) }
+        let result = try victim.log.checkpoint(applied: 5)
+        #expect(result.failure?.kind == .syncFailed && !result.isDurable)
+        #expect(try victim.reopen(afterPowerLoss: false).applied.index == 2)
+        #expect(try victim.log.verify() == 2)
+    }
+
+    @Test func aReaderKeepsAFileThatIsEvictedAndDeleted() throws {
+        let fixtures = try logs(2, filesMax: 1)
+        let batches = try TestBatch.row(from: 0, count: 3)
+        try fixtures[0].log.append(batches)
+        fixtures[0].log.trimTail(to: 0)
+        let read = try fixtures[0].log.read(from: 0, upTo: 3, maxBytes: 1 << 20, minOneBatch: true)
+        try fixtures[1].log.append(batches)
+        #expect(openCount([fixtures[0]]) == 0)
+        try fixtures[0].disk.remove(fixtures[0].path(segmentName(0)))
+        #expect(try read.bytes() == batches.bytes)
+    }
+}

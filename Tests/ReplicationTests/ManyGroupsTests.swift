@@ -1,0 +1,81 @@
+import Environment
+import Raft
+import Testing
+
+@testable import Replication
+
+/// A core with more partitions than its limits for one turn.
+@Suite struct ManyGroupsTests {
+    private let groups = (0..<40 as Range<UInt64>).map { RaftGroupID(RaftGroupID.firstPartition.rawValue + $0) }
+
+    private func cluster(_ count: Int32, _ limits: Limits) throws -> [TestNode] {
+        let first = Configuration(voters: (1...count).map { VoterID(node: NodeID($0), directory: UInt64($0)) })
+        let nodes = try (1...count).map { try TestNode($0, first: first, limits: limits, seed: UInt64($0)) }
+        for node in nodes {
+            for other in nodes where other !== node { _ = node.core?.nodes.heard(other.id.node, at: .origin) }
+            node.core?.presenceChanged()
+            for group in groups { _ = try node.add(group) }
+        }
+        for group in groups { nodes[0].core?.replica(group)?.campaign() }
+        run(nodes, turns: 100)
+        return nodes
+    }
+
+    /// - Returns: the number of heartbeats of partitions that the first node sent.
+    @discardableResult
+    private func run(_ nodes: [TestNode], turns: Int) -> Int {
+        var heartbeats = 0
+        for _ in 0..<turns {
+            for node in nodes { node.turn() }
+            for node in nodes {
+                for (to, frame) in node.world.takeSent() {
+                    for message in frame.messages where message.group.isPartition && node === nodes[0] {
+                        if case .heartbeat = message.message.kind { heartbeats += 1 }
+                    }
+                    nodes.first { $0.id.node == to }?.core?.receive(frame)
+                }
+            }
+        }
+        return heartbeats
+    }
+
+    @Test func stretchedTicksBoundTheHeartbeatsAndKeepTheLeaders() throws {
+        var limits = Limits()
+        (limits.raft.ticksMax, limits.raft.groupsPerTurn) = (4, 20)
+        let nodes = try cluster(3, limits)
+        let core = try #require(nodes[0].core)
+        #expect(groups.allSatisfy(core.isLed))
+        let terms = groups.map { core.replica($0)?.term }
+        // Without its third node, no group may sleep.
+        _ = core.nodes.lose(nodes[2].id.node)
+        core.peerCame(nodes[1].id.node)
+        let living = Array(nodes[..<2])
+        run(living, turns: 20)
+        // Fifteen seconds are 300 rounds, and longer than a stretched election timeout.
+        let heartbeats = run(living, turns: 1500)
+        #expect(heartbeats > 0 && heartbeats <= 301 * 4 * 2)
+        #expect(core.activeLeaderships.sorted() == groups)
+        #expect(groups.map { core.replica($0)?.term } == terms)
+
+        _ = core.nodes.heard(nodes[2].id.node, at: nodes[0].world.now)
+        core.peerCame(nodes[2].id.node)
+        run(nodes, turns: 300)
+        #expect(core.activeLeaderships.isEmpty && groups.allSatisfy(core.isLed))
+        #expect(run(nodes, turns: 100) == 0)
+    }
+
+    @Test(arguments: [false, true])
+    func checkpointsWaitForTheirTurnUntilTheDeadline(hasDeadline: Bool) throws {
+        var limits = Limits()
+        limits.disk.checkpointsMax = 4
+        let node = try cluster(1, limits)[0]
+        let core = try #require(node.core)
+        #expect(core.groupsToCheckpoint.count { $0.isPartition } == 40)
+        let world = node.world
+        core.checkpointAll(until: hasDeadline ? world.now : .distantFuture) { world.log(.warning, "done") }
+        #expect(groups.count { core.replica($0)?.checkpointing == true } == 4)
+        run([node], turns: 30)
+        #expect(world.logged.count { $0.contains("done") } == 1)
+        #expect(core.groupsToCheckpoint.count { $0.isPartition } == (hasDeadline ? 36 : 0))
+    }
+}
