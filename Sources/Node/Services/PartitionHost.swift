@@ -28,7 +28,7 @@ final class PartitionHost: CoreService {
     private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
     private var staleFiles: [RaftGroupID: StaleFiles] = [:]
     /// The bytes of the newest records that each partition may keep in memory.
-    private var tailShare = 0
+    private var tailShare: Int?
 
     init(
         _ context: CoreContext, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair, leftovers: LeftoverCleaner,
@@ -148,10 +148,13 @@ final class PartitionHost: CoreService {
     /// Divides the node's memory for the newest records among this core's partitions.
     private func shareTail() {
         let limits = context.node.configuration.limits.recordLog
-        let share = limits.nodeTailBytesMax / context.environment.cores.coreCount / max(1, context.engine.count)
+        let exact = min(limits.tailBytesMax, limits.nodeTailBytesMax / context.environment.cores.coreCount / max(1, context.engine.count))
+        // Rounded down to four significant bits, so that not every new topic changes the share of all partitions.
+        let dropped = max(0, Int.bitWidth - exact.leadingZeroBitCount - 4)
+        let share = exact == limits.tailBytesMax ? exact : (exact >> dropped) << dropped
         guard share != tailShare else { return }
         tailShare = share
-        for partition in context.engine.all { partition.limitTail(to: min(limits.tailBytesMax, share)) }
+        for partition in context.engine.all { partition.limitTail(to: share) }
     }
 
     private func openOrCrash(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false) {
@@ -207,6 +210,7 @@ final class PartitionHost: CoreService {
             environment: context.environment, limits: context.node.configuration.limits, mutant: context.node.configuration.mutant)
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
+        if let tailShare { partition.limitTail(to: tailShare) }
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
