@@ -79,7 +79,7 @@ def segment_bytes(node: Node) -> int:
 
 def without_epochs(lines: str) -> list[dict]:
     """Offsets as exported, but for what another cluster has otherwise."""
-    return [{key: value for key, value in json.loads(line).items() if key != "leaderEpoch"} for line in lines.splitlines()]
+    return [{key: value for key, value in json.loads(line).items() if key not in ("leaderEpoch", "cluster")} for line in lines.splitlines()]
 
 
 def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seaweed):

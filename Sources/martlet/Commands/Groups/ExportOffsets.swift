@@ -31,13 +31,15 @@ struct ExportOffsets: AsyncParsableCommand {
         try await cluster.withClient { client in
             if !all { for group in try await client.describeGroups(names) { try GroupMessages.requireExists(group) } }
             let groups = all ? try await client.listGroups().map(\.id) : names
+            let clusterID = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.clusterID
             var lines = OutputBuffer()
             defer { lines.flush() }
             for group in groups {
                 for (place, offset) in try await client.committedOffsets(of: group).sorted(by: { $0.key < $1.key }) {
                     let line = OffsetLine(
                         group: format == .csv && names.count == 1 ? nil : group, topic: place.topic, partition: place.partition,
-                        offset: offset.offset, leaderEpoch: offset.leaderEpoch, metadata: offset.metadata.isEmpty ? nil : offset.metadata)
+                        offset: offset.offset, leaderEpoch: offset.leaderEpoch, metadata: offset.metadata.isEmpty ? nil : offset.metadata,
+                        cluster: clusterID)
                     switch format {
                     case .json: try lines.json(line)
                     case .csv: lines.line(line.csv)

@@ -6,16 +6,20 @@ struct ImportOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Commit offsets from a file written by `martlet groups export` or kafka-consumer-groups.sh.",
         discussion: """
-            Without --execute the command only shows what it would do. The groups must have no members. Offsets are not translated, \
-            so they point to the same records only if the partitions hold the same records at the same offsets. An offset outside a \
+            Without --execute the command only shows what it would do. The groups must have no members. An offset outside a \
             partition's range is moved to the nearer end of that range.
 
-            The file may come from a spreadsheet: commas, semicolons and tabs are accepted, with or without a header row. The \
-            maximum size is 64 MiB, about a million offsets.
+            If `copy-records` has copied a partition to this cluster, the old cluster's offsets are translated to the same records here. \
+            The command fails if the copy has not reached an offset. All other offsets are committed as they are, and so are those that \
+            `martlet groups export` wrote as JSON for this cluster.
+
+            The file may be the table that `kafka-consumer-groups.sh --describe` prints. It may also come from a spreadsheet: commas, \
+            semicolons and tabs are accepted, with or without a header row. The maximum size is 64 MiB, about a million offsets.
 
             EXAMPLES
               martlet groups import offsets.json --bootstrap other:9092
               martlet groups import offsets.csv --group orders-app --execute
+              kafka-consumer-groups.sh --bootstrap-server old:9092 --describe --all-groups | martlet groups import --skip-missing
               martlet groups export --all | martlet groups import - --bootstrap other:9092 --skip-missing --execute
             """)
 
@@ -26,6 +30,8 @@ struct ImportOffsets: AsyncParsableCommand {
     @Option(help: "Import into this group, whatever group the file names. Required for CSV without a group column.") var group: String?
 
     @Flag(help: "Skip partitions that do not exist.") var skipMissing = false
+
+    @Flag(help: "Commit the offsets as they are, even in partitions that `copy-records` has copied.") var noTranslate = false
 
     @Flag(help: "Apply the changes.") var execute = false
 
@@ -38,11 +44,13 @@ struct ImportOffsets: AsyncParsableCommand {
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")
             }
             // Plan all groups first, so that an error in a later one leaves the earlier ones unchanged.
+            let translation = noTranslate ? OffsetTranslation() : try await OffsetTranslation(of: groups.flatMap(\.lines), client)
             var plans: [[PlannedOffset]] = []
             for (name, lines) in groups {
                 let committed = try await client.committedOffsets(of: name)
-                plans.append(try await Self.plan(lines, name, committed, skipMissing: skipMissing, client))
+                plans.append(try await Self.plan(lines, name, committed, translation, skipMissing: skipMissing, client))
             }
+            if let warning = translation.warning { Console.note(warning) }
             for ((name, lines), plan) in zip(groups, plans) {
                 if execute { try await Self.commit(plan, lines, name, client) }
                 switch output {
@@ -85,9 +93,11 @@ struct ImportOffsets: AsyncParsableCommand {
 
     /// An offset outside a partition's range is clamped to that range.
     static func plan(
-        _ lines: [OffsetLine], _ name: String, _ committed: [TopicPartition: GroupOffset], skipMissing: Bool, _ client: KafkaClient
+        _ lines: [OffsetLine], _ name: String, _ committed: [TopicPartition: GroupOffset], _ translation: OffsetTranslation,
+        skipMissing: Bool, _ client: KafkaClient
     ) async throws -> [PlannedOffset] {
-        let wanted = Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last }
+        let given = Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last }
+        let wanted = Dictionary(try lines.map { ($0.place, try translation.offset(for: $0, of: name)) }) { _, last in last }
         var places = wanted.keys.sorted()
         let starts = try await client.offsets(of: .earliest, in: places)
         let ends = try await client.offsets(of: .latest, in: places)
@@ -99,6 +109,12 @@ struct ImportOffsets: AsyncParsableCommand {
             Console.note("\(name): skipped \(missing.count) partitions that do not exist")
             places.removeAll { ends[$0] == nil }
         }
-        return try PlannedOffset.plan(places, to: .each(wanted), committed: committed, starts: starts, ends: ends)
+        return try PlannedOffset.plan(places, to: .each(wanted), committed: committed, starts: starts, ends: ends).map { planned in
+            let place = TopicPartition(planned.topic, planned.partition)
+            guard let old = given[place], old != wanted[place] else { return planned }
+            var planned = planned
+            planned.note = "translated from \(old)" + (planned.note.map { "; \($0)" } ?? "")
+            return planned
+        }
     }
 }

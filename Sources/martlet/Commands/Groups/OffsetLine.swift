@@ -24,6 +24,8 @@ struct OffsetLine: Codable, Equatable {
     /// Informational only. An import ignores it, because another cluster has other epochs.
     var leaderEpoch: Int32?
     var metadata: String?
+    /// The id of the cluster that the offset was exported from. It tells an import whether to translate the offset.
+    var cluster: String?
 
     var place: TopicPartition { TopicPartition(topic, partition) }
 
@@ -38,7 +40,8 @@ struct OffsetLine: Codable, Equatable {
     /// Reads the offsets in a file that was named on the command line. `-` is standard input.
     static func readFile(_ path: String) throws -> [OffsetLine] {
         do {
-            return try read(path == "-" ? TextFile.readStandardInput(bytesMax: fileBytesMax) : TextFile.read(path, bytesMax: fileBytesMax))
+            let text = try path == "-" ? TextFile.readStandardInput(bytesMax: fileBytesMax) : TextFile.read(path, bytesMax: fileBytesMax)
+            return try read(text, note: Console.note)
         } catch let problem as FileProblem {
             throw KafkaClientError.invalid("cannot read \(path): \(problem)")
         } catch let malformed as Malformed {
@@ -46,10 +49,16 @@ struct OffsetLine: Codable, Equatable {
         }
     }
 
-    /// Parses a file's text. Its first character determines whether it is JSON or CSV.
-    static func read(_ text: String) throws(Malformed) -> [OffsetLine] {
+    /// Parses a file's text: a table of Kafka's tool if it has such a heading, else JSON or CSV according to its first character.
+    /// - Parameter note: is told about rows that have no offset.
+    static func read(_ text: String, note: (String) -> Void = { _ in }) throws(Malformed) -> [OffsetLine] {
         let isJSON = text.first { !$0.isWhitespace }.map { "{[".contains($0) } ?? false
-        let lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)
+        let lines: [OffsetLine]
+        if OffsetsTable.isTable(text) {
+            lines = try OffsetsTable.read(text, note: note)
+        } else {
+            lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)
+        }
         var offsets: [String?: [TopicPartition: Int64]] = [:]
         for line in lines {
             let other = offsets[line.group, default: [:]].updateValue(line.offset, forKey: line.place)

@@ -10,10 +10,11 @@ struct Topics: ParsableCommand {
               martlet topics describe orders --output json
               martlet topics alter orders --partitions 12
               martlet topics reassign orders:0 --replicas 2,3,4
+              martlet topics delete-records orders --before-time 2026-11-22T10:00:00Z --execute
               martlet topics delete orders
             """,
         subcommands: [
             CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, ReassignPartitions.self, ListReassignments.self,
-            DeleteTopics.self,
+            DeleteRecords.self, DeleteTopics.self,
         ])
 }
