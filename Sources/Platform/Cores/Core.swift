@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 import NIOCore
 import Synchronization
 
@@ -52,8 +53,15 @@ final class Core: Sendable {
             // Worker threads may still call this after the loop has shut down.
             guard !isStopped.load(ordering: .acquiring) else { return }
             // Another turn may have run meanwhile, and cleared the flag.
-            loop.execute { if self.isWoken.load(ordering: .acquiring) { self.turn() } }
+            loop.execute { if self.isWoken.load(ordering: .acquiring) { self.pacedTurn() } }
         }
+    }
+
+    private static let pause = getenv("TRIAL_TURN_PAUSE").map { UInt32(atoi($0)) } ?? 0
+
+    private func pacedTurn() {
+        turn()
+        if Self.pause > 0, !isWoken.load(ordering: .acquiring) { loop.execute { usleep(Self.pause) } }
     }
 
     /// Reading a socket and handling its input takes about 20 us, so this many take about half a millisecond.
