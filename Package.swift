@@ -192,7 +192,7 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",

@@ -15,6 +15,8 @@ extension ConsolePages {
         /// The age of the cached list that determines which groups are shown, and in which order.
         var ageMs: Int
         var notes: [String]
+        /// If set, each group's lag is its lag in this topic.
+        var topic: String?
     }
 
     func groups(reading topic: String? = nil) async throws -> GroupsPage {
@@ -22,11 +24,18 @@ extension ConsolePages {
         let (census, age) = try await guest.viewer.groups(client)
         let found = census.matching(query["search"], state: query["state"], topic: topic, byLag: byLag)
         let paging = try Paging(query, total: found.count)
-        let shown = await GroupCensus(again: paging.rows(of: found), client)
-        if !shown.problems.isEmpty { await guest.viewer.doubtGroups() }
+        let shown = await liveGroups(paging.rows(of: found), in: topic)
         return GroupsPage(
             groups: shown.groups, paging: paging, states: census.states, ageMs: Int(age / .milliseconds(1)),
-            notes: census.problems.union(shown.problems).sorted())
+            notes: census.problems.union(shown.problems).sorted() + (shown.ages?.problem.map { [$0] } ?? []), topic: topic)
+    }
+
+    /// The present state of some groups of the cached census, with their lag in records and in time.
+    /// - Parameter topic: count only the lag in this topic.
+    func liveGroups(_ groups: [GroupCensus.Group], in topic: String? = nil) async -> GroupCensus {
+        let live = await GroupCensus(again: groups, in: topic, ages: await guest.viewer.recordAges, client)
+        if !live.problems.isEmpty { await guest.viewer.doubtGroups() }
+        return live
     }
 
     struct GroupPage: Encodable {
@@ -48,7 +57,11 @@ extension ConsolePages {
         var coordinator: Int32
         var members: [Member]
         var partitions: [PartitionLag]
+        // See ``GroupLag``.
         var lag: Int64?
+        var lagIsEstimate: Bool?
+        var ageMs: Int64?
+        var ageIsPartial: Bool?
         var heldBack: [HeldBack]
         /// The newest first.
         var rebalances: [RebalanceStory]
@@ -60,9 +73,9 @@ extension ConsolePages {
     func group() async throws -> GroupPage {
         let group = try await client.existingGroup(query.text("name"))
         var notes = UnmatchedSubscription.all(of: group).prefix(10).map(\.text)
-        var rows =
-            await part("lag is not known", &notes) { try await client.partitionLags(of: group) }
-            ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])
+        let lags = await part("lag is not known", &notes) { try await GroupLag(of: group, ages: await guest.viewer.recordAges, client) }
+        if let problem = lags?.ages.problem { notes.append(problem) }
+        var rows = lags?.partitions ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])
         // Keep the response small: the members are listed separately, and commit metadata may be long.
         for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
         let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
@@ -84,7 +97,8 @@ extension ConsolePages {
             members: group.members.map {
                 GroupPage.Member(id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host, type: $0.type, isAway: $0.isAway)
             },
-            partitions: rows, lag: PartitionLag.sum(rows), heldBack: held ?? [], rebalances: stories.reversed(),
+            partitions: rows, lag: lags?.lag, lagIsEstimate: lags?.lagIsEstimate, ageMs: lags?.ageMs, ageIsPartial: lags?.ageIsPartial,
+            heldBack: held ?? [], rebalances: stories.reversed(),
             advice: RebalanceStory.advice(for: stories), may: may, notes: notes)
     }
 

@@ -30,6 +30,7 @@ actor Viewer {
     private var uses: [ObjectIdentifier: Int] = [:]
     private var closing: Task<Void, any Error>?
     private var census: (value: GroupCensus, at: ContinuousClock.Instant, isDoubted: Bool)?
+    private(set) var recordAges = RecordAges(.page)
     private var counting: Task<GroupCensus, any Error>?
     private var examined: (findings: [Finding], signs: [String], at: ContinuousClock.Instant)?
 
@@ -89,6 +90,7 @@ actor Viewer {
     func close() async {
         let open = client
         (client, census, examined) = (nil, nil, nil)
+        recordAges = RecordAges(.page)
         await open?.close()
     }
 

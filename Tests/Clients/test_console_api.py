@@ -6,6 +6,7 @@ import pathlib
 import random
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from confluent_kafka import Producer
@@ -260,6 +261,6 @@ def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node:
     assert (page["paging"]["total"], len(page["groups"]), page["notes"]) == (10_001, 50, [])
     slow = page["groups"][0]
     assert (slow["name"], slow["lag"], slow["members"]) == ("the-slow-one", 1, 0)
-    assert api.get("groups", search="SLOW")["groups"] == api.get("groups", sort="name", page=200)["groups"] == [slow]
-    assert api.get("topic", name="t", tab="groups")["groups"]["groups"] == [slow]
+    for found in (api.get("groups", search="SLOW"), api.get("groups", sort="name", page=200), api.get("topic", name="t", tab="groups")["groups"]):
+        assert found["groups"] == [{**slow, "ageMs": ANY}]
     assert api.get("groups", state="Stable")["groups"] == []

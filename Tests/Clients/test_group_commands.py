@@ -72,7 +72,7 @@ def test_a_group_is_listed_and_described_with_its_members_and_lag(martlet, topic
     assert found["members"][0]["assigned"] == {topic: [0, 1]}
     assert found["members"][0]["topics"] == [topic]
     assert {p["client"] for p in found["partitions"]} == {"billing"}
-    assert found["lag"] == sum(p["logEnd"] - p["committed"] for p in found["partitions"] if "committed" in p)
+    assert found["lag"] == sum(p["logEnd"] - p.get("committed", 0) for p in found["partitions"])
     # The first record not read, whose batch has the times of the fixture's records.
     now = time.time() * 1000
     aged = parsed(martlet, "groups", "describe", group, "--age", "--output", "json")["partitions"]

@@ -18,12 +18,15 @@ struct GroupCommandTests {
         #expect(rows.map(\.lost) == [nil, nil, 30])
     }
 
-    @Test func aPartitionWithAnOwnerAndNoCommitIsShownWithoutLag() {
+    @Test func aPartitionWithAnOwnerAndNoCommitHasAnEstimatedLag() {
         let member = GroupDescription.Member(id: "m", clientID: "c", host: "/h", assignmentBytes: 0)
-        let rows = PartitionLag.rows(committed: [:], starts: [a: 0], ends: [a: 7], owners: [a: member])
+        let rows = PartitionLag.rows(committed: [:], starts: [a: 2, b: 4], ends: [a: 7, b: 4], owners: [a: member, b: member])
         #expect(
             rows == [
-                PartitionLag(topic: "t", partition: 0, logStart: 0, logEnd: 7, member: "m", client: "c", host: "/h")
+                PartitionLag(
+                    topic: "t", partition: 0, logStart: 2, logEnd: 7, lag: 5, lagIsEstimate: true, member: "m", client: "c", host: "/h"),
+                // Without records there is nothing to estimate.
+                PartitionLag(topic: "t", partition: 1, logStart: 4, logEnd: 4, lag: 0, member: "m", client: "c", host: "/h"),
             ])
     }
 

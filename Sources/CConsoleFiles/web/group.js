@@ -6,7 +6,7 @@ import { count, counted, sentence, span, time, visible } from "./format.js";
 import { stateBadge } from "./groups.js";
 import { record } from "./history.js";
 import { lagChart, loadPastLag } from "./offset-history.js";
-import { lagMark, picture } from "./picture.js";
+import { lagAge, lagCount, lagMark, lagNotes, picture } from "./picture.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
 import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
@@ -62,7 +62,8 @@ function offsets({ partitions }) {
     table("Offsets", rows, (row) => `${row.topic} ${row.partition}`, [
       { head: "Topic", cell: (row) => link("topic", row.topic) },
       { head: "Partition", cell: (row) => row.partition },
-      { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag)] },
+      { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag, row.lagIsEstimate)] },
+      { head: "Time behind", isNumber: true, cell: lagAge },
       { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
       { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
       { head: "Member", cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
@@ -96,7 +97,10 @@ export function view(group, { name }) {
     h("div.split", {},
       card("Partition assignment", picture(group)),
       h("div.stack", {},
-        card("Lag over time", h("p", {}, h("span.figure", {}, count(group.lag)), muted(" records behind")), lagChart(name)),
+        card("Lag over time",
+          h("p", {}, h("span.figure", {}, lagCount(group.lag, group.lagIsEstimate)), muted(" records"),
+            group.ageMs !== undefined && [muted(" and "), h("span.figure", {}, lagAge(group))], muted(" behind")),
+          lagNotes([group]), lagChart(name)),
         card("Rebalances", story(group)))),
     card("Offsets", offsets(group)),
   ];

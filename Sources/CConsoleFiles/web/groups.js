@@ -4,7 +4,7 @@ import { address } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, span, sum } from "./format.js";
 import { record, series, sparkline } from "./history.js";
-import { lagMark } from "./picture.js";
+import { lagAge, lagMark, lagNotes } from "./picture.js";
 import { badge, choice, filter, heading, link, muted, pager, table } from "./widgets.js";
 
 /** @type {Fields} */
@@ -20,23 +20,32 @@ export const stateBadge = (state) => badge(state === "Stable" ? "good" : state i
 const someTopics = ({ topics = [] }) =>
   [topics.slice(0, 3).map((topic, index) => [index > 0 && ", ", link("topic", topic)]), topics.length > 3 && muted(` and ${topics.length - 3} more`)];
 
+/** The lag in one topic has its own history.
+ * @param {GroupRow} group @param {string} [topic] */
+const lagSeries = (group, topic) => (topic === undefined ? `lag ${group.name}` : `lag-in ${topic} ${group.name}`);
+
+/** @param {GroupRow} group @param {string} [topic] */
+export const lagCell = (group, topic) => [lagMark(group.lag, group.lagIsEstimate), sparkline(series(lagSeries(group, topic)))];
+
 /** @param {GroupsPage} page @param {string} empty */
-export const groupsTable = ({ groups, paging, ageMs }, empty) => [
+export const groupsTable = ({ groups, paging, ageMs, topic }, empty) => [
   table("Groups", groups, (group) => group.name, [
     { head: "Group", cell: (group) => link("group", group.name) },
-    { head: "Lag", isNumber: true, cell: (group) => [lagMark(group.lag), sparkline(series(`lag ${group.name}`))] },
+    { head: topic === undefined ? "Lag" : "Lag in this topic", isNumber: true, cell: (group) => lagCell(group, topic) },
+    { head: "Time behind", isNumber: true, cell: lagAge },
     { head: "State", cell: (group) => stateBadge(group.state) },
     { head: "Protocol", cell: (group) => muted(group.type) },
     { head: "Members", isNumber: true, cell: (group) => count(group.members) },
     { head: "Topics", cell: someTopics },
   ], empty),
   pager(paging),
+  lagNotes(groups),
   ageMs > 5000 && h("p.muted", {}, `The rows are live. The list of groups and its order are ${span(ageMs)} old.`),
 ];
 
 /** @param {GroupsPage} page */
-export function note({ groups }) {
-  for (const group of groups) record(`lag ${group.name}`, group.lag);
+export function note({ groups, topic }) {
+  for (const group of groups) record(lagSeries(group, topic), group.lag);
 }
 
 /** @param {GroupsPage} page @param {Fields} query */

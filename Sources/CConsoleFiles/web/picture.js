@@ -3,7 +3,7 @@
 
 import { address } from "./api.js";
 import { h } from "./dom.js";
-import { count, counted, short, sum, visible } from "./format.js";
+import { count, counted, short, span, sum, visible } from "./format.js";
 import { badge, link, muted, named, paged } from "./widgets.js";
 
 /** The lags at which the next colour begins. */
@@ -14,8 +14,34 @@ const tilesMax = 120;
 /** @param {number | undefined} lag */
 const level = (lag) => `lag-${lag === undefined ? "unknown" : steps.filter((step) => lag >= step).length}`;
 
-/** @param {number | undefined} lag */
-export const lagMark = (lag) => h(`span.lag.${level(lag)}`, {}, count(lag));
+const estimate = "where an assigned partition has no committed offset, all of its records count as unread";
+
+/** @param {number | undefined} lag @param {boolean} [isEstimate] */
+export const lagCount = (lag, isEstimate) => `${isEstimate ? "~" : ""}${count(lag)}`;
+
+/** @param {number | undefined} lag @param {boolean} [isEstimate] */
+export const lagMark = (lag, isEstimate) => h(`span.lag.${level(lag)}`, { title: isEstimate && `An estimate: ${estimate}` }, lagCount(lag, isEstimate));
+
+/** The age of the oldest unread record.
+ * @param {Lag} row */
+export const lagAge = ({ ageMs, ageIsPartial }) => (ageMs === 0 ? "0 s" : `${ageIsPartial ? "≥ " : ""}${span(ageMs)}`);
+
+/** Explains the marks that these rows have.
+ * @param {Lag[]} rows */
+export const lagNotes = (rows) => [
+  rows.some((row) => row.lagIsEstimate) && h("p.muted", {}, `~ marks an estimate: ${estimate}.`),
+  rows.some((row) => row.ageIsPartial || (row.lag && row.ageMs === undefined)) &&
+    h("p.muted", {}, "The time behind needs Read on the topic, and is measured for the largest lags first. ≥ marks a time that covers only some partitions."),
+];
+
+/** The lag of some partitions together.
+ * @param {PartitionLag[]} rows */
+function total(rows) {
+  const lagging = rows.filter((row) => row.lag);
+  const ages = lagging.flatMap((row) => row.ageMs ?? []);
+  const age = ages.length ? `, ${lagAge({ ageMs: ages.reduce((a, b) => Math.max(a, b)), ageIsPartial: ages.length < lagging.length })}` : "";
+  return `lag ${lagCount(sum(rows.map((row) => row.lag)), rows.some((row) => row.lagIsEstimate))}${age}`;
+}
 
 /** @template Key @param {PartitionLag[]} rows @param {(row: PartitionLag) => Key} key */
 function grouped(rows, key) {
@@ -27,12 +53,13 @@ function grouped(rows, key) {
 
 /** Leads to the record that the group reads next.
  * @param {PartitionLag} row @param {boolean} isAwaited Whether the tile is in the lane of the partition's next owner. */
-function tile({ topic, partition, lag, committed, revoking }, isAwaited) {
+function tile({ topic, partition, lag, lagIsEstimate, ageMs, committed, logStart, revoking }, isAwaited) {
   const [look, sign, meaning] = isAwaited ? ["awaited", " +", ", awaited"]
     : revoking ? [`${level(lag)}.revoking`, " −", ", to be revoked"] : [level(lag), "", ""];
-  const words = `${visible(topic)} partition ${partition}, lag ${lag === undefined ? "not known" : count(lag)}${meaning}`;
-  const href = address("topic", { name: topic, partition, ...(lag ? { from: "offset", at: committed } : {}) });
-  return h(`a.tile.${look}`, { key: `${partition}`, href, "aria-label": words, title: words }, h("small", {}, `#${partition}${sign}`), short(lag));
+  const age = lag && ageMs !== undefined ? `, ${span(ageMs)} behind` : "";
+  const words = `${visible(topic)} partition ${partition}, lag ${lag === undefined ? "not known" : count(lag)}${lagIsEstimate ? " (an estimate)" : ""}${meaning}${age}`;
+  const href = address("topic", { name: topic, partition, ...(lag ? { from: "offset", at: committed ?? logStart } : {}) });
+  return h(`a.tile.${look}`, { key: `${partition}`, href, "aria-label": words, title: words }, h("small", {}, `#${partition}${sign}`), `${lagIsEstimate ? "~" : ""}${short(lag)}`);
 }
 
 /** @param {Member | undefined} member Undefined for the partitions that nobody has.
@@ -51,7 +78,7 @@ function lane(member, rows, awaited) {
     h("div.member", { title: member && visible(member.id) },
       h("strong", {}, member ? named(member.instance ?? (member.client || member.id)) : "Unassigned partitions"),
       member && muted(member.host.replace(/^\//, ""), " · …", named(member.id.slice(-6))),
-      muted(counted(rows.length, "partition"), isKnown && ` · lag ${count(sum(rows.map((row) => row.lag)))}`),
+      muted(counted(rows.length, "partition"), isKnown && ` · ${total(rows)}`),
       badges.some(Boolean) && h("div", {}, badges)),
     h("div.owned", {},
       topics.map(([topic, partitions]) =>

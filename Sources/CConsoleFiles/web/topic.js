@@ -63,7 +63,7 @@ const partitionsTable = (name, partitions) => table("Partitions", partitions, (r
 function openTab(page, query) {
   const { topic, may, partitions, paging, groups, settings } = page;
   if (partitions && paging) return [partitionsTable(topic.name, partitions), pager(paging)];
-  if (groups) return groupsTable(groups, "No group has committed offsets for this topic.");
+  if (groups) return groupsTable(groups, "No group consumes this topic or has committed offsets for it.");
   if (query.tab !== "settings") return recordsTab(page, query);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
 }

@@ -50,20 +50,22 @@ interface FoundRecord {
 }
 interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
 
-interface GroupRow { name: string; state: string; type: string; topics?: string[]; lag?: number; members?: number }
-interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number }
+/** `lagIsEstimate`: it counts partitions without a commit from their start. `ageIsPartial`: an older unread record may exist. */
+interface Lag { lag?: number; lagIsEstimate?: boolean; ageMs?: number; ageIsPartial?: boolean }
+interface GroupRow extends Lag { name: string; state: string; type: string; topics?: string[]; members?: number }
+interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number; topic?: string }
 interface Member { id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean }
-interface PartitionLag extends Place {
-  committed?: number; logEnd?: number; lag?: number; lost?: number; member?: string; revoking?: boolean; nextMember?: string;
+interface PartitionLag extends Place, Lag {
+  committed?: number; logStart?: number; logEnd?: number; lost?: number; member?: string; revoking?: boolean; nextMember?: string;
 }
 interface HeldBack extends Place { offset: number; producer: number; transaction?: string; openForMs?: number }
 interface Rebalance {
   type: string; generation?: number; begunAtMilliseconds: number; causes: { words: string }[]; joinMilliseconds: number; lastToJoin?: string;
   syncMilliseconds?: number; members: number; waitsFor?: string[];
 }
-interface GroupPage {
+interface GroupPage extends Lag {
   state: string; type: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
-  partitions: PartitionLag[]; lag?: number; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
+  partitions: PartitionLag[]; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
 }
 interface PlannedOffset extends Place { committed?: number; new: number; note?: string }
 interface HistoryEntry { id: number; kind: string; isEvent: boolean; atMs: number; summary: string; author?: string }

@@ -1,6 +1,4 @@
 package import KafkaClient
-import KafkaMessages
-import KafkaProtocol
 
 /// Returns a group's committed offsets to what its offset history has. Planning changes nothing.
 package struct OffsetRewind {
@@ -98,32 +96,13 @@ package struct OffsetRewind {
         }
         let deleted = offsets.filter { $0.value.offset == Self.noOffset }.keys.sorted()
         // Deleting needs a further permission. An empty request checks it before anything has changed.
-        if !deleted.isEmpty { try await delete([], client) }
+        if !deleted.isEmpty { try await OffsetDeletion.delete([], of: group, client) }
         try await client.commitOffsets(offsets, of: group)
         guard !deleted.isEmpty else { return }
         do throws(KafkaClientError) {
-            try await delete(deleted, client)
+            try await OffsetDeletion.delete(deleted, of: group, client)
         } catch {
             throw .invalid("\(error). Already changed: the offsets were restored, and \(deleted.abridged) have the offset -1")
-        }
-    }
-
-    private func delete(_ places: [TopicPartition], _ client: KafkaClient) async throws(KafkaClientError) {
-        let group = group
-        var topics: [OffsetDeleteRequest.OffsetDeleteRequestTopic] = []
-        for (name, places) in Dictionary(grouping: places, by: \.topic).sorted(by: { $0.key < $1.key }) {
-            var topic = OffsetDeleteRequest.OffsetDeleteRequestTopic()
-            topic.name = name
-            topic.partitions = places.map { place in .with { $0.partitionIndex = place.partition } }
-            topics.append(topic)
-        }
-        let request = OffsetDeleteRequest.with { ($0.groupId, $0.topics) = (group, topics) }
-        try await client.retrying { () async throws(KafkaClientError) in
-            let response = try await client.send(request, to: .coordinator(group))
-            let codes = [response.errorCode] + response.topics.flatMap { $0.partitions.map(\.errorCode) }
-            if let code = codes.first(where: { !$0.isNone }) {
-                throw .refused(code, about: "deleting offsets of group \(group)", detail: nil)
-            }
         }
     }
 }

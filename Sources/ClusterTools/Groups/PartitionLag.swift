@@ -1,3 +1,4 @@
+package import Browsing
 package import KafkaClient
 
 /// A consumer group's lag in one partition.
@@ -11,7 +12,9 @@ package struct PartitionLag: Encodable, Equatable {
     package var logEnd: Int64?
     /// The number of unconsumed records, not counting those that retention has deleted. Never negative; nil if unknown.
     package var lag: Int64?
-    /// The age of the first unconsumed record, in milliseconds. Nil if it was not requested, or the record has no timestamp.
+    /// True if nothing is committed, so that ``lag`` counts all records of the partition; otherwise nil.
+    package var lagIsEstimate: Bool?
+    /// The age of the first unconsumed record, in milliseconds. Nil if it was not measured, or the record has no timestamp.
     package var ageMs: Int64?
     /// Records that retention deleted before the group had read them.
     package var lost: Int64?
@@ -25,6 +28,12 @@ package struct PartitionLag: Encodable, Equatable {
     package var revoking: Bool?
     /// The member that has the partition in its target assignment, but does not own it yet.
     package var nextMember: String?
+
+    /// Nil if the partition does not exist.
+    var backlog: Backlog? {
+        guard let logStart, let logEnd else { return nil }
+        return Backlog(TopicPartition(topic, partition), committed: committed, start: logStart, end: logEnd)
+    }
 
     /// One for each partition that has a committed offset, an owner or a next owner, in order.
     package static func rows(
@@ -52,29 +61,41 @@ package struct PartitionLag: Encodable, Equatable {
                 topic: place.topic, partition: place.partition, committed: offset?.offset, logStart: starts[place], logEnd: ends[place],
                 metadata: offset.flatMap { $0.metadata.isEmpty ? nil : $0.metadata }, member: owner?.id, client: owner?.clientID,
                 host: owner?.host)
-            if let committed = offset?.offset, let start = starts[place], let end = ends[place] {
-                // The committed offset may be past the log end offset that was read, or before the log start offset.
-                row.lag = max(0, end - max(committed, start))
-                row.lost = committed < start ? start - committed : nil
+            if let backlog = row.backlog {
+                (row.lag, row.lagIsEstimate) = (backlog.records, backlog.isEstimate ? true : nil)
+                if let committed = offset?.offset, committed < backlog.offset { row.lost = backlog.offset - committed }
             }
             return row
         }
     }
-
-    /// The total lag of the partitions whose lag is known; nil if there are none.
-    package static func sum(_ rows: [PartitionLag]) -> Int64? {
-        let known = rows.compactMap(\.lag)
-        return known.isEmpty ? nil : known.reduce(0, +)
-    }
 }
 
-extension KafkaClient {
-    package func partitionLags(of group: GroupDescription) async throws(KafkaClientError) -> [PartitionLag] {
+/// A consumer group's lag in each of its partitions, and in all of them together.
+package struct GroupLag {
+    package private(set) var partitions: [PartitionLag]
+    /// The total lag of the partitions whose lag is known; nil if there are none.
+    package let lag: Int64?
+    /// True if the lag of some partition is an estimate; otherwise nil.
+    package let lagIsEstimate: Bool?
+    /// The age of the oldest unread record, in milliseconds; nil if unknown.
+    package private(set) var ageMs: Int64?
+    /// True if the age of some partitions is unknown, so that ``ageMs`` is a lower bound; otherwise nil.
+    package private(set) var ageIsPartial: Bool?
+    /// Says why ages are missing.
+    package let ages: RecordAges.Measurement
+
+    package init(of group: GroupDescription, ages source: RecordAges, _ client: KafkaClient) async throws(KafkaClientError) {
         // Read the committed offsets first, so that the end offsets are never older than them.
-        let committed = try await committedOffsets(of: group.id)
-        let places = Set(committed.keys).union(group.members.flatMap { ($0.assigned ?? []) + $0.awaited }).sorted()
-        let starts = try await offsets(of: .earliest, in: places)
-        let ends = try await offsets(of: .latest, in: places)
-        return PartitionLag.rows(of: group, committed: committed, starts: starts, ends: ends)
+        let committed = try await client.committedOffsets(of: group.id)
+        let places = group.assignedPartitions.union(committed.keys).sorted()
+        let starts = try await client.offsets(of: .earliest, in: places)
+        let ends = try await client.offsets(of: .latest, in: places)
+        partitions = PartitionLag.rows(of: group, committed: committed, starts: starts, ends: ends)
+        let backlogs = partitions.compactMap(\.backlog)
+        lag = backlogs.isEmpty ? nil : backlogs.map(\.records).clampedSum
+        lagIsEstimate = backlogs.contains(where: \.isEstimate) ? true : nil
+        ages = await source.measure([backlogs], client)
+        for index in partitions.indices { partitions[index].ageMs = partitions[index].backlog.flatMap(ages.age) }
+        if let (age, isPartial) = ages.oldest(of: backlogs) { (ageMs, ageIsPartial) = (age, isPartial ? true : nil) }
     }
 }

@@ -1,3 +1,4 @@
+import Browsing
 package import KafkaClient
 
 /// A group's total lag at a time in the past. The committed offsets come from its offset history, and the ends that the partitions had
@@ -18,7 +19,8 @@ package struct PastLag: Encodable, Equatable {
     private static let searchesMax = 5000
 
     /// The moments of the last `periodMs`, oldest first. While the offsets stand still, the moments are evenly spaced.
-    package static func moments(of timeline: OffsetTimeline, periodMs: Int64) -> [Moment] {
+    /// - Parameter uncommitted: the number of further partitions that each moment is searched in.
+    package static func moments(of timeline: OffsetTimeline, periodMs: Int64, uncommitted: Int = 0) -> [Moment] {
         let now = timeline.current.atMs
         let (start, step) = (now - periodMs, max(1, periodMs / Int64(momentsMax)))
         var known: [Moment] = []
@@ -46,21 +48,25 @@ package struct PastLag: Encodable, Equatable {
             if moment.atMs >= start, !moment.offsets.isEmpty { moments.append(moment) }
             previous = moment
         }
-        let count = min(2 * momentsMax, searchesMax / max(1, moments.map(\.offsets.count).max() ?? 1))
+        let count = min(2 * momentsMax, searchesMax / max(1, (moments.map(\.offsets.count).max() ?? 1) + uncommitted))
         guard moments.count > count else { return moments }
         return count < 2 ? [] : (0..<count).map { moments[$0 * (moments.count - 1) / (count - 1)] }
     }
 
-    /// The lag during the last `periodMs`, oldest first.
+    /// The lag during the last `periodMs`, oldest first. As in the present lag, the partitions that are assigned now and have no committed
+    /// offset count from their start.
     package static func series(of timeline: OffsetTimeline, periodMs: Int64, _ client: KafkaClient) async throws(KafkaClientError)
         -> [PastLag]
     {
-        let moments = moments(of: timeline, periodMs: periodMs)
-        let places = Set(moments.flatMap(\.offsets.keys)).sorted()
+        let assigned = try await client.describeGroups([timeline.group]).first?.assignedPartitions ?? []
+        let uncommitted = assigned.subtracting(timeline.current.offsets.keys)
+        let moments = moments(of: timeline, periodMs: periodMs, uncommitted: uncommitted.count)
+        let places = uncommitted.union(moments.flatMap(\.offsets.keys)).sorted()
         let starts = try await client.offsets(of: .earliest, in: places)
         let ends = try await client.offsets(of: .latest, in: places)
         var series: [PastLag] = []
-        for moment in moments {
+        for var moment in moments {
+            for place in uncommitted where moment.offsets[place] == nil { moment.offsets[place] = starts[place] }
             let found = try await client.offsets(of: .timestamp(moment.atMs + 1), in: moment.offsets.keys.sorted())
             guard let lag = lag(of: moment.offsets, firstLater: found, starts: starts, ends: ends) else { continue }
             series.append(PastLag(agoMs: timeline.current.atMs - moment.atMs, lag: lag))

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Browsing
 import ClusterTools
 import KafkaClient
 
@@ -7,7 +8,11 @@ struct DescribeGroups: AsyncParsableCommand {
         commandName: "describe", abstract: "Show groups: members, partition assignments and lag.",
         discussion: """
             LAG counts the records that exist and have not been read, so it is never negative. Unread records that retention has \
-            deleted are shown next to it as "lost". In a group of the consumer protocol (KIP-848), a member that has not reached its \
+            deleted are shown next to it as "lost". If an assigned partition has no committed offset, all of its records count, and ~ marks \
+            the lag as an estimate. AGE is the age of the oldest unread record. It needs Read on the topic, and costs one batch from \
+            each partition that has lag: at most 1,024 batches, 64 MiB or 3 s for each group, unless you give --age.
+
+            In a group of the consumer protocol (KIP-848), a member that has not reached its \
             target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for. \
             Subscriptions that match no topic are listed after the members.
 
@@ -26,7 +31,8 @@ struct DescribeGroups: AsyncParsableCommand {
 
     @Flag(name: .customLong("offsets-only"), help: "Omit the list of members.") var offsetsOnly = false
 
-    @Flag(help: "Also show the age of the oldest unread record. Fetches one batch from each partition that has lag.") var age = false
+    @Flag(help: "Read the age of every partition's oldest unread record, however many there are, and show it next to the lag.") var age =
+        false
 
     @Option(help: "table or json.") var output: OutputFormat = .table
 
@@ -71,6 +77,10 @@ struct DescribeGroups: AsyncParsableCommand {
         var partitions: [PartitionLag]?
         /// The total lag of the partitions whose lag is known; nil if there are none.
         var lag: Int64?
+        // See ``GroupLag``.
+        var lagIsEstimate: Bool?
+        var ageMs: Int64?
+        var ageIsPartial: Bool?
         /// The partitions in which a transaction blocks `read_committed` consumers.
         var heldBack: [HeldBack]?
         /// The subscriptions that match no topic; nil if there are none.
@@ -84,29 +94,28 @@ struct DescribeGroups: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
+            let ages = RecordAges(age ? .unlimited : .command)
             for group in try await client.describeGroups(names) {
-                try GroupMessages.requireExists(group)
-                let lags = membersOnly ? nil : try await lags(of: group, client)
-                let ends = (lags ?? []).compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
+                guard group.exists else { throw await GroupMessages.notFound(group.id, client) }
+                let lags = membersOnly ? nil : try await GroupLag(of: group, ages: ages, client)
+                if age, let failure = lags?.ages.failure { throw failure }
+                let ends = (lags?.partitions ?? []).compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
                 let heldBack = try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
                 let unmatched = UnmatchedSubscription.all(of: group)
                 let description = Description(
                     group: group.id, state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor,
                     generation: group.generation, assignmentEpoch: group.assignmentEpoch, coordinator: group.coordinator,
                     members: offsetsOnly ? nil : group.members.map(Member.init),
-                    partitions: lags, lag: lags.flatMap(PartitionLag.sum), heldBack: heldBack.isEmpty ? nil : heldBack,
+                    partitions: lags?.partitions, lag: lags?.lag, lagIsEstimate: lags?.lagIsEstimate, ageMs: lags?.ageMs,
+                    ageIsPartial: lags?.ageIsPartial, heldBack: heldBack.isEmpty ? nil : heldBack,
                     unmatched: unmatched.isEmpty ? nil : unmatched)
                 switch output {
                 case .json: try Console.json(description)
                 case .table: show(description)
                 }
+                if let lags { LagText.noteGaps(in: lags.ages) }
             }
         }
-    }
-
-    private func lags(of group: GroupDescription, _ client: KafkaClient) async throws -> [PartitionLag] {
-        let rows = try await client.partitionLags(of: group)
-        return age ? try await client.addAges(to: rows) : rows
     }
 
     private func text(_ value: String) -> String { value.isEmpty ? "-" : value }
@@ -138,16 +147,23 @@ struct DescribeGroups: AsyncParsableCommand {
         for unmatched in description.unmatched ?? [] { Console.line("  \(unmatched.text)") }
         guard let partitions = description.partitions else { return }
         if partitions.isEmpty { return Console.line("  (no committed offsets)") }
+        // Without --age the column comes last, so that scripts find the other columns where they have always been.
         Console.table(
-            ["TOPIC", "PARTITION", "COMMITTED", "START", "END", "LAG"] + (age ? ["AGE"] : []) + ["CLIENT", "MEMBER"],
+            ["TOPIC", "PARTITION", "COMMITTED", "START", "END", "LAG"] + (age ? ["AGE"] : []) + ["CLIENT", "MEMBER"] + (age ? [] : ["AGE"]),
             partitions.map { row in
                 let lost = row.lost.map { " (\($0) lost)" } ?? ""
-                return [
-                    row.topic, "\(row.partition)", number(row.committed), row.logEnd == nil ? "gone" : number(row.logStart),
-                    number(row.logEnd), number(row.lag) + lost,
-                ] + (age ? [row.ageMs.map(RebalanceStory.span) ?? "-"] : []) + [row.client.map { text($0) } ?? "-", row.member ?? "-"]
+                var cells = [row.topic, "\(row.partition)", number(row.committed), row.logEnd == nil ? "gone" : number(row.logStart)]
+                cells += [number(row.logEnd), LagText.records(row.lag, isEstimate: row.lagIsEstimate) + lost]
+                if age { cells.append(row.ageMs.map(RebalanceStory.span) ?? "-") }
+                cells += [text(row.client ?? ""), row.member ?? "-"]
+                if !age { cells.append(LagText.age(row.ageMs)) }
+                return cells
             })
         if let lag = description.lag { Console.line("  total lag: \(lag)") }
+        if description.lag ?? 0 > 0, description.ageMs != nil {
+            Console.line("  oldest unread record: \(LagText.age(description.ageMs, isPartial: description.ageIsPartial))")
+        }
+        if description.lagIsEstimate == true { Console.line("  \(LagText.estimate)") }
         for held in description.heldBack ?? [] { Console.line("  \(held.text)") }
     }
 }

@@ -2,15 +2,17 @@ import ArgumentParser
 
 struct Groups: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Inspect consumer groups, explain their rebalances, and reset, export or import their offsets.",
+        abstract: "Inspect consumer groups, explain their rebalances, and reset, copy, delete, export or import their offsets.",
         discussion: """
             All subcommands except `explain`, `history` and `undo-reset` work with any server that speaks the Kafka protocol.
 
             EXAMPLES
-              martlet groups list --state Stable
+              martlet groups list --lag
               martlet groups describe orders-app
               martlet groups explain orders-app
               martlet groups reset-offsets orders-app --topic orders --to-earliest --execute
+              martlet groups reset-offsets orders-v2 --to-group orders-app --create --execute
+              martlet groups delete-offsets orders-app --topic old-orders --execute
               martlet groups history orders-app
               martlet groups undo-reset orders-app --execute
               martlet groups export orders-app --format csv > offsets.csv
@@ -18,7 +20,7 @@ struct Groups: ParsableCommand {
               martlet groups delete old-app
             """,
         subcommands: [
-            ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, ShowOffsetHistory.self,
-            UndoReset.self, ExportOffsets.self, ImportOffsets.self,
+            ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, DeleteOffsets.self,
+            ShowOffsetHistory.self, UndoReset.self, ExportOffsets.self, ImportOffsets.self,
         ])
 }

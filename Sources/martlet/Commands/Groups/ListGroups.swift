@@ -1,12 +1,17 @@
 import ArgumentParser
+import Browsing
 import KafkaClient
 
 struct ListGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the consumer groups.",
         discussion: """
+            With --lag, LAG is each group's unread records and AGE the age of the oldest, as in `martlet groups describe`. ~ marks an \
+            estimate, and >= an age that covers only some partitions. The ages cost at most 1,024 batches, 64 MiB or 3 s in all.
+
             EXAMPLES
               martlet groups list
+              martlet groups list --lag
               martlet groups list --state Stable --state PreparingRebalance --members
               martlet groups list --output json --bootstrap broker.example.com:9092
             """)
@@ -25,6 +30,8 @@ struct ListGroups: AsyncParsableCommand {
 
     @Flag(help: "Also count their members, which needs another request to each coordinator.") var members = false
 
+    @Flag(help: "Also show their lag, in records and in time.") var lag = false
+
     @Option(help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
@@ -34,6 +41,11 @@ struct ListGroups: AsyncParsableCommand {
         var protocolType: String
         var coordinator: Int32
         var members: Int?
+        // See ``GroupCensus/Group``.
+        var lag: Int64?
+        var lagIsEstimate: Bool?
+        var ageMs: Int64?
+        var ageIsPartial: Bool?
     }
 
     func run() async throws {
@@ -43,23 +55,39 @@ struct ListGroups: AsyncParsableCommand {
             if members {
                 for group in try await client.describeGroups(groups.map(\.id)) { counts[group.id] = group.members.count }
             }
-            let lines = groups.map { group in
-                Line(
+            let census = lag ? await GroupCensus(of: groups, ages: RecordAges(.command), client) : nil
+            let lines = groups.enumerated().map { index, group in
+                let measured = census?.groups[index]
+                return Line(
                     group: group.id, state: group.state, type: group.type, protocolType: group.protocolType,
-                    coordinator: group.coordinator, members: counts[group.id])
+                    coordinator: group.coordinator, members: counts[group.id], lag: measured?.lag, lagIsEstimate: measured?.lagIsEstimate,
+                    ageMs: measured?.ageMs, ageIsPartial: measured?.ageIsPartial)
             }
             switch output {
             case .json: try Console.json(lines)
-            case .table:
-                Console.table(
-                    ["GROUP", "STATE", "TYPE", "PROTOCOL", "COORDINATOR"] + (members ? ["MEMBERS"] : []),
-                    lines.map { line in
-                        [
-                            line.group, line.state ?? "-", line.type ?? "-", line.protocolType.isEmpty ? "-" : line.protocolType,
-                            "\(line.coordinator)",
-                        ] + (members ? [line.members.map(String.init) ?? "-"] : [])
-                    })
+            case .table: show(lines)
+            }
+            if let ages = census?.ages { LagText.noteGaps(in: ages) }
+            if let problems = census?.problems, !problems.isEmpty {
+                throw KafkaClientError.invalid("the lag is incomplete: \(problems.sorted().prefix(5).joined(separator: "; "))")
             }
         }
+    }
+
+    private func show(_ lines: [Line]) {
+        Console.table(
+            ["GROUP", "STATE", "TYPE", "PROTOCOL", "COORDINATOR"] + (members ? ["MEMBERS"] : []) + (lag ? ["LAG", "AGE"] : []),
+            lines.map { line in
+                var cells = [line.group, line.state ?? "-", line.type ?? "-", line.protocolType.isEmpty ? "-" : line.protocolType]
+                cells.append("\(line.coordinator)")
+                if members { cells.append(line.members.map(String.init) ?? "-") }
+                if lag {
+                    cells += [
+                        LagText.records(line.lag, isEstimate: line.lagIsEstimate), LagText.age(line.ageMs, isPartial: line.ageIsPartial),
+                    ]
+                }
+                return cells
+            })
+        if lines.contains(where: { $0.lagIsEstimate == true }) { Console.note(LagText.estimate) }
     }
 }

@@ -6,10 +6,13 @@ import Platform
 
 struct ResetOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reset-offsets", abstract: "Reset a group's committed offsets.",
+        commandName: "reset-offsets", abstract: "Reset a group's committed offsets, or copy those of another group.",
         discussion: """
             Without --execute the command only shows what it would do. The group must have no members: stop its consumers first. An \
             offset outside a partition's range is moved to the nearer end of that range. `martlet groups undo-reset` undoes a reset.
+
+            If the group does not exist, the command creates it and says so. On a terminal it asks first if a group with a similar name \
+            exists. In a script, give --create for a new group, and --no-create to fail on a mistyped name.
 
             EXAMPLES
               martlet groups reset-offsets orders-app --topic orders --to-earliest
@@ -18,6 +21,7 @@ struct ResetOffsets: AsyncParsableCommand {
               martlet groups reset-offsets orders-app --to-commit-of 2026-11-22T10:00:00Z --execute
               martlet groups reset-offsets orders-app --all-topics --shift-by -100 --execute
               martlet groups reset-offsets orders-app --from-file offsets.csv --execute
+              martlet groups reset-offsets orders-v2 --to-group orders-app --create --execute
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -52,6 +56,12 @@ struct ResetOffsets: AsyncParsableCommand {
             "To the offsets in a file: TOPIC,PARTITION,OFFSET, or JSON lines from `martlet groups export`.", valueName: "file"))
     var fromFile: String?
 
+    @Option(
+        help: ArgumentHelp("Copy the offsets of this group, which may be running. All topics, unless some are named.", valueName: "group"))
+    var toGroup: String?
+
+    @Flag(inversion: .prefixedNo, help: "If the group does not exist: create it without asking, or fail.") var create: Bool?
+
     @Flag(help: "Apply the changes.") var execute = false
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
@@ -62,15 +72,18 @@ struct ResetOffsets: AsyncParsableCommand {
         var group: String
         var executed: Bool
         var partitions: [PlannedOffset]
+        /// True if the group did not exist before; otherwise nil.
+        var isNewGroup: Bool?
     }
 
     func validate() throws {
         let targets = [toEarliest, toLatest, toOffset != nil, toDatetime != nil, toCommitOf != nil, shiftBy != nil, fromFile != nil]
-        guard targets.filter({ $0 }).count == 1 else {
+        guard (targets + [toGroup != nil]).filter({ $0 }).count == 1 else {
             throw ValidationError(
-                "name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --to-commit-of, --shift-by and --from-file")
+                "name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --to-commit-of, --to-group, --shift-by and --from-file"
+            )
         }
-        if fromFile == nil, toCommitOf == nil, topics.isEmpty, !allTopics {
+        if fromFile == nil, toCommitOf == nil, toGroup == nil, topics.isEmpty, !allTopics {
             throw ValidationError("name the topics with --topic, or give --all-topics")
         }
         if fromFile != nil || !topics.isEmpty, allTopics { throw ValidationError("--all-topics excludes --topic and --from-file") }
@@ -86,23 +99,43 @@ struct ResetOffsets: AsyncParsableCommand {
 
     func run() async throws {
         if let toCommitOf, case .timestamp(let time)? = StartPoint(argument: toCommitOf) { return try await rewind(to: time) }
+        if let toGroup { return try await copy(from: toGroup) }
         let target = try target()
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
             try GroupMessages.requireNoMembers(description, to: "resetting offsets")
+            // These two start from the group's offsets, so they cannot be meant for a new group.
+            let creation = try await GroupCreation(of: description, create: allTopics || shiftBy != nil ? false : create, client)
             let committed = try await client.committedOffsets(of: group)
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
-            if committed.isEmpty {
+            if committed.isEmpty, creation == nil {
                 Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
             }
             if !committed.isEmpty, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if execute {
+                try creation?.confirm()
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)
             }
-            try report(plan)
+            try report(plan, creation)
+        }
+    }
+
+    private func copy(from source: String) async throws {
+        try await cluster.withClient { client in
+            guard let description = try await client.describeGroups([group]).first else { return }
+            let copy = try await OffsetCopy(from: source, to: group, topics: topics, client)
+            try GroupMessages.requireNoMembers(description, to: "copying offsets")
+            let creation = try await GroupCreation(of: description, create: create, client)
+            if creation == nil, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
+            if execute {
+                try creation?.confirm()
+                try await copy.apply(client)
+            }
+            if !copy.kept.isEmpty { Console.note("group \(source.plain()) has no offset of \(copy.kept.abridged): left unchanged") }
+            try report(copy.plan, creation)
         }
     }
 
@@ -114,6 +147,7 @@ struct ResetOffsets: AsyncParsableCommand {
         try await cluster.withClient { client in
             for description in try await client.describeGroups([group]) {
                 try GroupMessages.requireNoMembers(description, to: "resetting offsets")
+                if create == false, !description.exists { throw await GroupMessages.notFound(group, client) }
             }
             let timeline = try await OffsetTimeline(ofKnown: group, client)
             let rewind = try await OffsetRewind(toCommitOf: time, in: timeline, only: try await topics.places(client), client)
@@ -123,11 +157,12 @@ struct ResetOffsets: AsyncParsableCommand {
         }
     }
 
-    private func report(_ plan: [PlannedOffset]) throws {
+    private func report(_ plan: [PlannedOffset], _ creation: GroupCreation? = nil) throws {
         switch output {
-        case .json: try Console.json(Line(group: group, executed: execute, partitions: plan))
+        case .json: try Console.json(Line(group: group, executed: execute, partitions: plan, isNewGroup: creation == nil ? nil : true))
         case .table: Self.show(plan, executed: execute)
         }
+        creation?.report(executed: execute)
     }
 
     private func target() throws -> ResetTarget {

@@ -1,0 +1,63 @@
+package import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+/// Deletes a group's committed offsets of some topics. Planning changes nothing.
+package struct OffsetDeletion {
+    package let group: String
+    /// Each new offset is ``OffsetRewind/noOffset``.
+    package let plan: [PlannedOffset]
+
+    /// - Throws: if the group does not exist, has no offsets of one of the topics, or has members that consume one of them.
+    package init(of group: String, topics: [TopicSelection], _ client: KafkaClient) async throws(KafkaClientError) {
+        self.group = group
+        let description = try await GroupMessages.existing(group, client)
+        for topic in topics.map(\.topic) {
+            let readers = description.members.filter { member in
+                member.topics?.contains(topic) == true || ((member.assigned ?? []) + (member.target ?? [])).contains { $0.topic == topic }
+            }
+            guard !readers.isEmpty else { continue }
+            throw .refused(
+                .groupSubscribedToTopic, about: "group \(group)",
+                detail: "these members still subscribe to \(topic): \(GroupMessages.names(of: readers)). Stop or unsubscribe them first")
+        }
+        let offsets = try topics.select(from: try await client.committedOffsets(of: group), of: group)
+        plan = offsets.sorted { $0.key < $1.key }.map { place, committed in
+            PlannedOffset(topic: place.topic, partition: place.partition, committed: committed.offset, new: OffsetRewind.noOffset)
+        }
+    }
+
+    package func apply(_ client: KafkaClient) async throws(KafkaClientError) {
+        try await Self.delete(plan.map { TopicPartition($0.topic, $0.partition) }, of: group, client)
+    }
+
+    /// - Throws: if an offset was not deleted. The error names the others that were.
+    static func delete(_ places: [TopicPartition], of group: String, _ client: KafkaClient) async throws(KafkaClientError) {
+        var topics: [OffsetDeleteRequest.OffsetDeleteRequestTopic] = []
+        for (name, places) in Dictionary(grouping: places, by: \.topic).sorted(by: { $0.key < $1.key }) {
+            var topic = OffsetDeleteRequest.OffsetDeleteRequestTopic()
+            topic.name = name
+            topic.partitions = places.map { place in .with { $0.partitionIndex = place.partition } }
+            topics.append(topic)
+        }
+        let request = OffsetDeleteRequest.with { ($0.groupId, $0.topics) = (group, topics) }
+        let response = try await client.retrying { () async throws(KafkaClientError) in
+            let response = try await client.send(request, to: .coordinator(group))
+            guard response.errorCode.isNone else {
+                throw .refused(response.errorCode, about: "deleting offsets of group \(group)", detail: nil)
+            }
+            return response
+        }
+        var (deleted, failed): ([TopicPartition], [(place: TopicPartition, code: ErrorCode)]) = ([], [])
+        for topic in response.topics {
+            for partition in topic.partitions {
+                let place = TopicPartition(topic.name, partition.partitionIndex)
+                if partition.errorCode.isNone { deleted.append(place) } else { failed.append((place, partition.errorCode)) }
+            }
+        }
+        guard let (place, code) = failed.first else { return }
+        throw .refused(
+            code, about: "deleting the offset of \(place) from group \(group)",
+            detail: deleted.isEmpty ? nil : "\(code.message) Already changed: the offsets of \(deleted.abridged) were deleted")
+    }
+}

@@ -1,0 +1,47 @@
+import ArgumentParser
+import ClusterTools
+import Glibc
+import KafkaClient
+
+/// A reset creates a group that does not exist. That is how a script seeds a new group, and also what a mistyped name does.
+///
+/// The name cannot tell the two apart, because `orders-v2` may well be seeded next to `orders-v1`. So a similar name never makes a script
+/// fail: the creation is reported, and only a person at a terminal is asked first.
+struct GroupCreation {
+    private let group: String
+    private let isIntended: Bool
+    /// Names the existing groups that are spelt similarly; empty if there are none.
+    private var suggestion = ""
+
+    /// Nil if the group exists.
+    /// - Parameter create: true for --create, false for --no-create, and nil for neither.
+    init?(of description: GroupDescription, create: Bool?, _ client: KafkaClient) async throws(KafkaClientError) {
+        if description.exists { return nil }
+        if create == false { throw await GroupMessages.notFound(description.id, client) }
+        (group, isIntended) = (description.id, create == true)
+        guard !isIntended else { return }
+        do throws(KafkaClientError) {
+            suggestion = try await GroupMessages.suggestion(for: group, client)
+        } catch {
+            Console.note("listing the groups to check the name \(group.plain()) failed: \(error)")
+        }
+    }
+
+    /// Ends a sentence about the group.
+    private var ending: String { suggestion.isEmpty ? "." : suggestion.plain() }
+
+    /// Call this before the commit.
+    func confirm() throws {
+        guard !suggestion.isEmpty, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { return }
+        Console.note("Group \(group.plain()) does not exist\(ending) To create it, type yes (--create skips this question):")
+        guard readLine() != "yes" else { return }
+        Console.note("nothing was changed")
+        throw ExitCode.failure
+    }
+
+    func report(executed: Bool) {
+        guard executed else { return Console.note("group \(group.plain()) does not exist: --execute would create it\(ending)") }
+        let advice = " If that was a mistake, run `martlet groups delete \(group.shellWord.plain())`."
+        Console.note("created group \(group.plain()), which did not exist\(ending)" + (isIntended ? "" : advice))
+    }
+}
