@@ -6,11 +6,14 @@ import Node
 /// The metrics of a consumer group that this node coordinates.
 struct GroupFigures: Sendable {
     var name: String
-    var generation: Int32 = 0
+    /// Nil while the group is forming its first generation.
+    var membership: GroupMembership?
     var offsets = OffsetTable()
     var state: GroupState
     var members: Int
     var tally: GroupTally?
+
+    var generation: Int32 { membership?.generation ?? 0 }
 
     /// The groups of all cores, sorted by name.
     static func all(_ cores: [CoreReport]) -> [GroupFigures] {
@@ -23,7 +26,7 @@ struct GroupFigures: Sendable {
                 if alive != nil { living[name] = nil }
                 groups.append(
                     GroupFigures(
-                        name: name, generation: image.membership.generation, offsets: image.offsets, state: alive?.state ?? .empty,
+                        name: name, membership: image.membership, offsets: image.offsets, state: alive?.state ?? .empty,
                         members: alive?.members ?? 0, tally: shard.tallies[name]))
             }
             // Groups that are still forming their first generation are not in the image.

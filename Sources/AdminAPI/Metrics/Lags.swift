@@ -5,7 +5,8 @@ import KafkaProtocol
 import Node
 import Storage
 
-/// Consumer lag: one entry for each committed offset, in the order of the metrics page.
+/// Consumer lag: one entry for each committed offset, and then one for each assigned partition without one, in the order of the metrics
+/// page.
 ///
 /// A scrape may have 50,000 entries, so names are looked up once for each topic of a group, and the rest is kept in plain arrays.
 struct Lags: Sendable {
@@ -17,6 +18,19 @@ struct Lags: Sendable {
         var end: Int64 = -1
     }
 
+    /// The partitions of one topic that are assigned to a group and have no committed offset. All of their records count as lag.
+    struct Uncommitted: Sendable {
+        var group: String
+        var topic: String
+        /// Sorted.
+        var numbers: [Int32]
+        /// The range of the topic's partitions in ``Lags/partitions``.
+        fileprivate var range: Range<Int>
+    }
+
+    private(set) var uncommitted: [Uncommitted] = []
+    /// The number of assigned partitions without a commit that the limit left out.
+    private(set) var uncommittedOmitted = 0
     /// For each topic of each group, in order: the range of its partitions in ``partitions``.
     private(set) var topics: [Range<Int>] = []
     private(set) var partitions: [Ends] = []
@@ -31,23 +45,35 @@ struct Lags: Sendable {
         return records[entry] > 0 && times[entry] >= 0 ? Swift.max(0, now - times[entry]) : nil
     }
 
-    /// - Parameter max: the limit on committed offsets. Further ones are omitted.
+    /// - Parameter max: the limit on entries. Further ones are omitted.
     init(of groups: [GroupFigures], _ image: MetadataImage, max: Int) {
         var known: [Name: Range<Int>] = [:]
         var left = max
         for group in groups {
             for topic in group.offsets.topics where left > 0 {
                 left -= min(left, topic.partitions.count)
-                if let range = known[Name(topic.name)] {
-                    topics.append(range)
-                    continue
-                }
-                let start = partitions.count
-                for partition in image.topics[topic.name]?.partitions ?? [] { partitions.append(Ends(group: partition.group)) }
-                known[Name(topic.name)] = start..<partitions.count
-                topics.append(start..<partitions.count)
+                topics.append(range(of: topic.name, image, &known))
             }
         }
+        for group in groups where group.members > 0 {
+            for (topic, assigned) in (group.membership?.assignedPartitions ?? [:]).sorted(by: { $0.key < $1.key }) {
+                let count = image.topics[topic]?.partitions.count ?? 0
+                let open = Set(assigned.filter { (0..<count).contains(Int($0)) && group.offsets[topic, $0] == nil }).sorted()
+                let numbers = Array(open.prefix(left))
+                (left, uncommittedOmitted) = (left - numbers.count, uncommittedOmitted + open.count - numbers.count)
+                guard !numbers.isEmpty else { continue }
+                uncommitted.append(Uncommitted(group: group.name, topic: topic, numbers: numbers, range: range(of: topic, image, &known)))
+            }
+        }
+    }
+
+    /// The range of a topic's partitions in ``partitions``, to which they are added on first use.
+    private mutating func range(of topic: String, _ image: MetadataImage, _ known: inout [Name: Range<Int>]) -> Range<Int> {
+        if let range = known[Name(topic)] { return range }
+        let start = partitions.count
+        for partition in image.topics[topic]?.partitions ?? [] { partitions.append(Ends(group: partition.group)) }
+        known[Name(topic)] = start..<partitions.count
+        return start..<partitions.count
     }
 
     /// Sets the log start and end offsets. Read them after the committed offsets, so that no lag is negative.
@@ -57,12 +83,12 @@ struct Lags: Sendable {
         }
     }
 
+    /// The offsets whose times must still be looked up, and their indices in ``times``.
+    typealias Lookups = (places: [PartitionOffset], entries: [Int])
+
     /// Computes ``records``, and fills in the times that `known` has.
-    /// - Returns: the offsets whose times must still be looked up, and their indices in ``times``.
-    mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> (
-        places: [PartitionOffset], entries: [Int]
-    ) {
-        var (places, entries): ([PartitionOffset], [Int]) = ([], [])
+    mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> Lookups {
+        var lookups: Lookups = ([], [])
         var (left, number) = (max, 0)
         for group in groups {
             for topic in group.offsets.topics where left > 0 {
@@ -70,32 +96,35 @@ struct Lags: Sendable {
                 number += 1
                 // Access single fields: copying each entry would dominate the cost.
                 for index in topic.partitions.indices.prefix(left) {
-                    let partition = range.lowerBound + Int(topic.partitions[index].partition)
-                    guard range.contains(partition), partitions[partition].end >= 0 else {
-                        records.append(-1)
-                        times.append(-1)
-                        continue
-                    }
-                    // Deleted records do not count as lag. An offset past the log end was committed manually, and has no lag.
-                    let next = Swift.max(topic.partitions[index].offset.offset, partitions[partition].start)
-                    let lag = Swift.max(0, partitions[partition].end - next)
-                    if lag > 0 {
-                        let place = PartitionOffset(group: partitions[partition].group, offset: next)
-                        if let time = known[place] {
-                            times.append(time)
-                        } else {
-                            places.append(place)
-                            entries.append(times.count)
-                            times.append(-1)
-                        }
-                    } else {
-                        times.append(-1)
-                    }
-                    records.append(lag)
+                    append(topic.partitions[index].partition, of: range, from: topic.partitions[index].offset.offset, known, &lookups)
                 }
                 left -= min(left, topic.partitions.count)
             }
         }
-        return (places, entries)
+        for topic in uncommitted {
+            for partition in topic.numbers { append(partition, of: topic.range, from: 0, known, &lookups) }
+        }
+        return lookups
+    }
+
+    /// Appends the entry of a partition that a group has read up to `offset`.
+    private mutating func append(
+        _ number: Int32, of range: Range<Int>, from offset: Int64, _ known: [PartitionOffset: Int64], _ lookups: inout Lookups
+    ) {
+        let partition = range.lowerBound + Int(number)
+        var (lag, time): (Int64, Int64) = (-1, -1)
+        if range.contains(partition), partitions[partition].end >= 0 {
+            // Deleted records do not count as lag. An offset past the log end was committed manually, and has no lag.
+            let place = PartitionOffset(group: partitions[partition].group, offset: Swift.max(offset, partitions[partition].start))
+            lag = Swift.max(0, partitions[partition].end - place.offset)
+            if lag > 0, let cached = known[place] {
+                time = cached
+            } else if lag > 0 {
+                lookups.places.append(place)
+                lookups.entries.append(times.count)
+            }
+        }
+        records.append(lag)
+        times.append(time)
     }
 }

@@ -93,7 +93,12 @@ extension Metric {
         help:
             "Consumer lag: the records between the committed offset and the log end offset that still exist. Never negative: the "
             + "committed offset is read first, then the end offset from the partition's leader (or from a local replica if the leader "
-            + "does not respond).")
+            + "does not respond). An assigned partition without a committed offset counts from its log start offset.")
+    static let groupLagEstimated = Metric(
+        .gauge, "martlet_group_lag_estimated", "group", "topic", "partition",
+        help:
+            "Always 1. The partition is assigned to a member and has records, but the group has committed no offset for it. Its lag "
+            + "counts all of these records, although the member may have read or skipped some.")
     static let groupLagTime = Metric(
         .gauge, "martlet_group_lag_seconds", "group", "topic", "partition",
         help:
@@ -109,8 +114,7 @@ extension Metric {
 
     static let groups = [
         groupCount, groupState, groupMembers, groupGeneration, groupRebalances, groupCommits, groupOffset, groupLag, groupLagTime,
-        rebalanceJoin,
-        rebalanceSync,
+        groupLagEstimated, rebalanceJoin, rebalanceSync,
     ]
 
     // MARK: Transactions

@@ -31,7 +31,7 @@ extension MetricsText {
         for (group, labels) in zip(told, labels) { if let tally = group.tally { add(tally.offsetsCommitted, labels) } }
         writeOffsets(told, survey, seriesMax: seriesMax)
         writeRebalances(survey)
-        return all.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax)
+        return all.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax) + survey.lags.uncommittedOmitted
     }
 
     /// One topic of a group: its shared labels, and the range of its entries in ``Lags``.
@@ -57,19 +57,30 @@ extension MetricsText {
             add(topic.labels, count: topic.entries.count) { (topic.partitions[$0].partition, topic.partitions[$0].offset.offset) }
         }
         let lags = survey.lags
-        begin(.groupLag)
-        for topic in topics {
-            add(topic.labels, count: topic.entries.count) {
-                let records = lags.records[topic.entries.lowerBound + $0]
-                return (topic.partitions[$0].partition, records >= 0 ? records : Self.none)
-            }
+        var estimated: [(labels: Labels, numbers: [Int32], first: Int)] = []
+        for topic in lags.uncommitted {
+            estimated.append((labels(topic.group, topic.topic), topic.numbers, next))
+            next += topic.numbers.count
         }
         let now = survey.node.environment.clock.wallTime.milliseconds
-        begin(.groupLagTime)
-        for topic in topics {
-            add(topic.labels, count: topic.entries.count, thousandths: true) {
-                (topic.partitions[$0].partition, lags.age(topic.entries.lowerBound + $0, at: now) ?? Self.none)
+        for (metric, isTime) in [(Metric.groupLag, false), (.groupLagTime, true)] {
+            func value(_ entry: Int) -> Int64 {
+                if isTime { return lags.age(entry, at: now) ?? Self.none }
+                return lags.records[entry] >= 0 ? lags.records[entry] : Self.none
             }
+            begin(metric)
+            for topic in topics {
+                add(topic.labels, count: topic.entries.count, thousandths: isTime) {
+                    (topic.partitions[$0].partition, value(topic.entries.lowerBound + $0))
+                }
+            }
+            for topic in estimated {
+                add(topic.labels, count: topic.numbers.count, thousandths: isTime) { (topic.numbers[$0], value(topic.first + $0)) }
+            }
+        }
+        begin(.groupLagEstimated)
+        for topic in estimated {
+            add(topic.labels, count: topic.numbers.count) { (topic.numbers[$0], lags.records[topic.first + $0] > 0 ? 1 : Self.none) }
         }
     }
 

@@ -1,4 +1,5 @@
 package import Environment
+import KafkaMessages
 
 /// The replicated membership of a group, with one case for each group protocol.
 ///
@@ -50,6 +51,27 @@ package enum GroupMembership: Equatable, Sendable {
         case .classic(let classic): classic.subscription
         case .consumer(let consumer): consumer.subscription
         }
+    }
+
+    /// The partitions that members own or are about to receive, by topic. The lists are in no order, and may have duplicates. A classic
+    /// group's leader may also have assigned partitions that do not exist. It parses the assignment of every classic member.
+    package var assignedPartitions: [String: [Int32]] {
+        var assigned: [String: [Int32]] = [:]
+        switch self {
+        case .classic(let classic):
+            guard classic.protocolType == ConsumerProtocolBytes.protocolType else { break }
+            for member in classic.members.values {
+                let parsed = ConsumerProtocolBytes.parse(ConsumerProtocolAssignment.self, from: member.assignment)
+                for topic in parsed?.message.assignedPartitions ?? [] { assigned[topic.topic, default: []] += topic.partitions }
+            }
+        case .consumer(let consumer):
+            for member in consumer.members.unordered {
+                for item in member.target + (member.progress.assigned + member.progress.revoking).map(\.item) {
+                    if let name = consumer.topics[item.topic]?.name { assigned[name, default: []].append(item.partition) }
+                }
+            }
+        }
+        return assigned
     }
 
     /// Replays a record of the classic protocol.

@@ -34,7 +34,8 @@ extension PartitionLog {
 
 extension RecordBatchHeader {
     func time(at offset: Int64) -> RecordTime {
-        let isFirst = offset <= baseOffset && timestampType == .createTime
+        // Compaction may have replaced the first timestamp with a delete horizon, which is in the future.
+        let isFirst = offset <= baseOffset && timestampType == .createTime && !hasDeleteHorizon
         return RecordTime(milliseconds: isFirst ? baseTimestamp : maxTimestamp, isExact: true)
     }
 }

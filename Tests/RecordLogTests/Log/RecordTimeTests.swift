@@ -1,8 +1,10 @@
 import Environment
+import KafkaRecords
 import NIOCore
-import RecordLog
 import Simulator
 import Testing
+
+@testable import RecordLog
 
 @Suite struct RecordTimeTests {
     /// Ten batches of three records, a second apart; the newest record of each is half a second younger than its first.
@@ -13,6 +15,14 @@ import Testing
             try fixture.log.append([try TestBatch(at: Int64(number) * 3, timestamps: [time, time + 500, time + 100]).log])
         }
         return fixture
+    }
+
+    @Test func aDeleteHorizonIsNotTheTimeOfARecord() throws {
+        var options = RecordBatchBuilder.Options()
+        options.deleteHorizon = 9000
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: ByteBuffer(string: "k"), value: nil, timestamp: 1000)
+        #expect(try RecordBatchHeader(parsing: builder.finish()).time(at: 0).milliseconds == 1000)
     }
 
     @Test(arguments: [(0, Int64(1 << 20)), (1 << 20, 1 << 20), (0, 300)])
