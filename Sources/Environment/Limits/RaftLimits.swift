@@ -5,6 +5,9 @@ public struct RaftLimits: Sendable {
     public var appendBytesMax = 1 << 20
     /// Unacknowledged append messages per follower. At the limit the leader waits.
     public var inFlightAppendsMax = 64
+    /// The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a busy node
+    /// gets records up to this much later. Producers never wait for it.
+    public var commitNoticeInterval: Duration = .milliseconds(10)
     /// Ticks without a leader before a follower campaigns; each election adds up to as many again by chance.
     public var electionTicks = 10
     /// Applied entries that a group keeps in memory for members that are away or may follow this one next. A partition's leader keeps
@@ -14,6 +17,10 @@ public struct RaftLimits: Sendable {
     public var appliedBytesKept = 4 << 20
     /// Ticks between a leader's heartbeats.
     public var heartbeatTicks = 1
+    /// Partitions that a core ticks every 50 ms. If more are active, each gets its heartbeats and timeouts that much less often.
+    public var ticksMax = 500
+    /// Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next turn.
+    public var groupsPerTurn = 1000
 
     public init() {}
 }

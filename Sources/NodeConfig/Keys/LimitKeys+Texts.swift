@@ -75,6 +75,13 @@ extension LimitKeys {
         A connection is closed if an incomplete request receives no further byte for this long, because it holds memory that \
         others need.
         """,
+        "limits.disk.checkpoint-threads": """
+        Threads that share the syncs when many partitions are checkpointed at once. A file system commits concurrent syncs \
+        together.
+        """,
+        "limits.disk.checkpoints-max": """
+        Checkpoints of partitions that one core has in progress. Each holds files open. Further partitions wait for their turn.
+        """,
         "limits.disk.erasure-max-ms": """
         The longest that any file of a running node holds a deleted record. Past the limit the node reports a problem.
         """,
@@ -201,6 +208,10 @@ extension LimitKeys {
         yet, unless the group rebalances first. Many clients try no other node until one or two requests have timed out, each \
         after 30 s.
         """,
+        "limits.journal.direct-bytes-max": """
+        Bytes of the largest write that bypasses the page cache, on ext4 and XFS. Larger writes use the page cache, and so do all with \
+        a limit of 1.
+        """,
         "limits.journal.free-bytes-reserve": """
         Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a \
         quarter of it. Votes, deletions and writes that were already accepted continue down to a sixteenth, and then use the \
@@ -260,8 +271,7 @@ extension LimitKeys {
         it returns without them.
         """,
         "limits.metadata.partitions-max": """
-        Partitions in the cluster, or half of the node's open file limit if that is less, because each partition needs a file. \
-        At the limit new topics and partitions are rejected (`POLICY_VIOLATION`).
+        Partitions in the cluster. At the limit new topics and partitions are rejected (`POLICY_VIOLATION`).
         """,
         "limits.metadata.partitions-per-request-max": """
         Partitions that one request may create. More are rejected (`POLICY_VIOLATION`), so that a request's entries and the log \
@@ -274,8 +284,20 @@ extension LimitKeys {
         "limits.raft.append-bytes-max": """
         Bytes of entries in one append message. A larger entry is sent alone.
         """,
+        "limits.raft.commit-notice-interval-ms": """
+        The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a \
+        busy node gets records up to this much later. Producers never wait for it.
+        """,
+        "limits.raft.groups-per-turn": """
+        Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next \
+        turn.
+        """,
         "limits.raft.in-flight-appends-max": """
         Unacknowledged append messages per follower. At the limit the leader waits.
+        """,
+        "limits.raft.ticks-max": """
+        Partitions that a core ticks every 50 ms. If more are active, each gets its heartbeats and timeouts that much less \
+        often.
         """,
         "limits.raft.uncommitted-bytes-max": """
         Bytes of entries proposed and not yet committed, per Raft group. At the limit proposals are rejected with a retriable \
@@ -288,6 +310,10 @@ extension LimitKeys {
         "limits.record-log.node-tail-bytes-max": """
         Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to \
         its share of this.
+        """,
+        "limits.record-log.open-files-max": """
+        Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that \
+        has not been written recently, and opens it again on demand.
         """,
         "limits.record-log.producers-max": """
         Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the \
