@@ -22,7 +22,7 @@ struct Doctor: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table (text) or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table (text) or json.") var output: OutputFormat = .table
 
     private struct Page: Encodable {
         var isWell: Bool

@@ -64,7 +64,7 @@ struct ListRules: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Only the ACLs of this principal.", valueName: "name")) var principal: String?
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         let filters = resources.patterns.map { pattern in

@@ -24,7 +24,7 @@ struct ExplainAccess: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The client's address.", valueName: "address")) var host = "127.0.0.1"
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var resource: String

@@ -69,7 +69,7 @@ struct ListQuotas: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var entity: [String: String?]

@@ -71,7 +71,7 @@ struct ListArchive: AsyncParsableCommand {
             """)
 
     @OptionGroup var place: ArchivePlaceOptions
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String

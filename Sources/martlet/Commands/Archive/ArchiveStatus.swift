@@ -19,7 +19,7 @@ struct ArchiveStatus: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var topic: String

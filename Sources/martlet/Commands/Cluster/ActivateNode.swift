@@ -14,7 +14,7 @@ struct ActivateNode: AsyncParsableCommand {
 
     @Argument(help: "The node's id.") var node: Int32
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         try await cluster.withClient { client in

@@ -27,7 +27,7 @@ struct AddNode: AsyncParsableCommand {
 
     @Flag(inversion: .prefixedNo, help: "Move replicas of existing partitions to it.") var spread = true
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     /// The limit of concurrent reassignments. Each one copies a partition.
     private static let movesMax = 20

@@ -13,7 +13,7 @@ struct ClusterNodes: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         let report = try await cluster.withClient { client in try await client.report() }

@@ -30,7 +30,7 @@ struct ConfigureCluster: AsyncParsableCommand {
 
     @Option(help: "Only the node with this id.") var node: Int32?
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var setting: String

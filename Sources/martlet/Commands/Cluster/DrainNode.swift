@@ -19,7 +19,7 @@ struct DrainNode: AsyncParsableCommand {
 
     @Argument(help: "The node's id.") var node: Int32
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     /// Each partition needs another replica that can lead it.
     static func check(_ node: Int32, _ layout: ClusterLayout) throws(CommandRefusal) {

@@ -30,7 +30,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @Flag(help: "Apply the changes.") var execute = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct Place: Encodable, Equatable {
         var name: String

@@ -28,7 +28,7 @@ struct RemoveNode: AsyncParsableCommand {
 
     @Flag(help: "Only check whether the node can be removed.") var dryRun = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func validate() throws {
         guard node >= 0 else { throw ValidationError("node \(node): expected 0 or more") }

@@ -27,7 +27,7 @@ struct TransferLeaders: AsyncParsableCommand {
 
     @Option(help: "Transfer at most this many partitions.") var count: Int?
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct Result: Encodable, Equatable {
         var node: Int32

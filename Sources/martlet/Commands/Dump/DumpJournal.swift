@@ -20,7 +20,7 @@ struct DumpJournal: AsyncParsableCommand {
 
     @Option(help: "Only this Raft group: 0 is the metadata, 4096 and above are partitions.") var group: UInt64?
 
-    @Option(help: "table or json, one item per line.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json, one item per line.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var file: String

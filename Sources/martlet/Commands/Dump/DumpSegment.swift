@@ -20,7 +20,7 @@ struct DumpSegment: AsyncParsableCommand {
 
     @Flag(help: "Also show each record.") var records = false
 
-    @Option(help: "table or json, one item per line.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json, one item per line.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var position: Int64

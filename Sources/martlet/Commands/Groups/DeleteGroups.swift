@@ -28,7 +28,7 @@ struct DeleteGroups: AsyncParsableCommand {
 
     @Flag(help: "Do not ask for confirmation.") var yes = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var group: String

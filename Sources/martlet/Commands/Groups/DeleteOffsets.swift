@@ -26,7 +26,7 @@ struct DeleteOffsets: AsyncParsableCommand {
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func validate() throws {
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }

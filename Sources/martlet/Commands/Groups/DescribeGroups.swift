@@ -34,7 +34,7 @@ struct DescribeGroups: AsyncParsableCommand {
     @Flag(help: "Read the age of every partition's oldest unread record, however many there are, and show it next to the lag.") var age =
         false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct Member: Encodable {
         var member: String

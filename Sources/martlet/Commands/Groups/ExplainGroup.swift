@@ -21,7 +21,7 @@ struct ExplainGroup: AsyncParsableCommand {
 
     @Option(help: "Show only this many of the latest rebalances.") var last: Int?
 
-    @Option(help: "table (text, one paragraph per rebalance) or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table (text, one paragraph per rebalance) or json.") var output: OutputFormat = .table
 
     private struct Explanation: Encodable {
         var group: String

@@ -35,7 +35,7 @@ struct ImportOffsets: AsyncParsableCommand {
 
     @Flag(help: "Apply the changes.") var execute = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         let groups = try Self.groups(in: try OffsetLine.readFile(file), named: group)

@@ -32,7 +32,7 @@ struct ListGroups: AsyncParsableCommand {
 
     @Flag(help: "Also show their lag, in records and in time.") var lag = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var group: String

@@ -66,7 +66,7 @@ struct ResetOffsets: AsyncParsableCommand {
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct Line: Encodable {
         var group: String

@@ -24,7 +24,7 @@ struct ShowOffsetHistory: AsyncParsableCommand {
 
     @Option(help: "Show the partitions of this entry.") var id: Int64?
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Listing: Encodable {
         var group: String

@@ -31,7 +31,7 @@ struct UndoReset: AsyncParsableCommand {
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var group: String

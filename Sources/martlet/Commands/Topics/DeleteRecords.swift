@@ -36,7 +36,7 @@ struct DeleteRecords: AsyncParsableCommand {
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var executed: Bool

@@ -16,7 +16,7 @@ struct DescribeTransactions: AsyncParsableCommand {
 
     @Argument(help: "Transactional ids.") var ids: [String]
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         try await cluster.withClient { client in

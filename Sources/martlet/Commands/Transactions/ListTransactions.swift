@@ -22,7 +22,7 @@ struct ListTransactions: AsyncParsableCommand {
 
     @Flag(help: "Only ids with an open transaction. Also shows its age and partitions.") var open = false
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func validate() throws {
         if open, !states.isEmpty { throw ValidationError("--open and --state exclude each other") }

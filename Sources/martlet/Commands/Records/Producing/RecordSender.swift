@@ -24,9 +24,6 @@ final class RecordSender {
         var offset: Int64?
     }
 
-    /// Kafka reports a topic as unknown while it auto-creates it.
-    private static let creationTime: Duration = .seconds(1)
-
     private let client: KafkaClient
     private var batchOptions = RecordBatchBuilder.Options()
     private let acks: Acks
@@ -120,31 +117,13 @@ final class RecordSender {
     }
 
     private func readyTopic(_ name: String) async throws -> ClusterView.Topic {
-        var known = try await Self.describe(name, creating: false, client)
+        let client = client
+        let known = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: [name]) }.topic(name)
         if let known, known.isReady { return known }
         let wasMissing = known?.error == .unknownTopicOrPartition
-        let deadline = ContinuousClock.now + Self.creationTime
-        while known?.error == .unknownTopicOrPartition {
-            guard ContinuousClock.now < deadline else {
-                throw KafkaClientError.refused(
-                    .unknownTopicOrPartition, about: "topic \(name.plain())",
-                    detail: "it does not exist, and the cluster did not create it; see `martlet topics list` and `martlet topics create`")
-            }
-            known = try await Self.describe(name, creating: true, client)
-            if known?.error == .unknownTopicOrPartition { try await Task.sleep(for: .milliseconds(100)) }
-        }
-        if let known, !known.error.isNone, !known.error.retriable {
-            throw KafkaClientError.refused(known.error, about: "topic \(name.plain())", detail: nil)
-        }
+        _ = try await TopicLookup.existing(name, client, creating: true)
         let topic = try await client.waitForTopic(name)
         if wasMissing { Console.note("topic \(name) did not exist, and was created automatically") }
         return topic
-    }
-
-    private static func describe(_ name: String, creating: Bool, _ client: KafkaClient) async throws -> ClusterView.Topic? {
-        let view = try await client.retrying { () async throws(KafkaClientError) in
-            try await client.cluster(topics: [name], creating: creating)
-        }
-        return view.topic(name)
     }
 }
