@@ -90,6 +90,7 @@ let package = Package(
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
+        module("RecordFormats", [protobuf]),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
@@ -179,7 +180,7 @@ let package = Package(
             ]),
         module(
             "Bench", ["Environment", "GroupAssignment", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
-        module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+        module("Browsing", ["RecordFormats", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
 
         // The program
         module(
@@ -192,14 +193,14 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", "HTTPFetch", "RecordFormats", bytes, nioPosix, nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
-                "ClusterTools", bytes, logging,
+                "ClusterTools", "RecordFormats", bytes, logging,
             ], flags: settingsUnoptimised),
         module(
             "NodeServer",
@@ -214,7 +215,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment",
+                "HTTPFetch", "GroupAssignment", "RecordFormats",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -236,6 +237,7 @@ let package = Package(
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
+        tests("RecordFormatsTests", ["RecordFormats", "Environment"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
         tests("AuthenticationTests", ["Authentication", "Environment"]),
         tests("EnvironmentTests", ["Environment"]),
@@ -302,7 +304,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "AdminHandlers",
-    "PeerCalls", "GroupAssignment",
+    "PeerCalls", "GroupAssignment", "RecordFormats",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

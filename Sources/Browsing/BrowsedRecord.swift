@@ -1,5 +1,6 @@
 import Foundation
 import KafkaRecords
+import RecordFormats
 
 /// A record on a page of results. It is copied out of its batch, and long fields are truncated.
 package struct BrowsedRecord: Sendable, Encodable {
@@ -7,12 +8,31 @@ package struct BrowsedRecord: Sendable, Encodable {
         /// The full size, before truncation.
         var size: Int
         var base64: Data
+        var decoded: Decoded?
+        /// Why the bytes could not be decoded.
+        var problem: String?
+        /// The untruncated bytes, until they are decoded. Most records that a search copies never reach the page.
+        var pending: EncodedField?
+
+        private enum CodingKeys: CodingKey { case size, base64, decoded, problem }
 
         /// - Parameter room: how many bytes may be kept. It is reduced by the number kept.
         init(_ buffer: UnsafeRawBufferPointer, room: inout Int) {
             size = buffer.count
             base64 = Data(buffer.prefix(room))
             room -= base64.count
+        }
+    }
+
+    struct Decoded: Encodable {
+        var json: String
+        var isTruncated: Bool
+        var format: String
+        var schema: String?
+
+        init(_ field: DecodedField, bytesMax: Int) {
+            json = String(decoding: field.json.utf8.prefix(bytesMax), as: UTF8.self)
+            (isTruncated, format, schema) = (field.json.utf8.count > bytesMax, field.format, field.schemaID?.description)
         }
     }
 
@@ -23,6 +43,8 @@ package struct BrowsedRecord: Sendable, Encodable {
 
     /// Headers beyond this number are counted, but not returned.
     private static let headersMax = 100
+    /// A longer key or value is decoded only if it is requested in full.
+    private static let decodedBytesMax = 256 << 10
 
     var partition: Int32
     var offset: Int64
@@ -31,17 +53,30 @@ package struct BrowsedRecord: Sendable, Encodable {
     var value: Bytes?
     var headers: [Header]
     var headerCount: Int
-    /// Whether it was written in a transaction, which may be open or aborted.
-    var isTransactional: Bool
+    /// The id of the producer; nil unless the record was written in a transaction.
+    var transactionalProducer: Int64?
+    /// Nil unless the record was written in a transaction.
+    var transaction: TransactionLookup.Status?
 
     /// - Parameter bytesMax: the size limit for the key, for the value, and for all headers together.
-    init(_ record: RecordView, partition: Int32, isTransactional: Bool, bytesMax: Int) throws {
-        (self.partition, self.isTransactional) = (partition, isTransactional)
+    init(_ record: RecordView, in batch: RecordBatchHeader, partition: Int32, bytesMax: Int, _ decoder: PageDecoder) throws {
+        self.partition = partition
+        if batch.isTransactional { (transactionalProducer, transaction) = (batch.producerID, .unknown) }
         (offset, timestamp, headerCount) = (record.offset, record.timestamp, record.headerCount)
-        var (keyRoom, valueRoom, headerRoom) = (bytesMax, bytesMax, bytesMax)
-        key = record.key.map { Bytes($0, room: &keyRoom) }
-        value = record.value.map { Bytes($0, room: &valueRoom) }
-        var kept: [Header] = []
+        func field(_ buffer: UnsafeRawBufferPointer, isKey: Bool) throws -> Bytes {
+            var room = bytesMax
+            var bytes = Bytes(buffer, room: &room)
+            guard let encoded = try decoder.field(of: record, isKey: isKey) else { return bytes }
+            if buffer.count <= max(bytesMax, Self.decodedBytesMax) {
+                bytes.pending = encoded
+            } else {
+                bytes.problem = bytesMax < Self.decodedBytesMax ? "too large for the list: load all of it" : "too large for the console"
+            }
+            return bytes
+        }
+        key = try record.key.map { try field($0, isKey: true) }
+        value = try record.value.map { try field($0, isKey: false) }
+        var (kept, headerRoom) = ([Header](), bytesMax)
         try record.forEachHeader { name, value in
             guard kept.count < Self.headersMax else { return }
             kept.append(Header(name: Bytes(name, room: &headerRoom), value: value.map { Bytes($0, room: &headerRoom) }))

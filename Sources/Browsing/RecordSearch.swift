@@ -1,6 +1,7 @@
 package import KafkaClient
-import KafkaRecords
+package import KafkaRecords
 import NIOCore
+import RecordFormats
 
 /// Reads one page of a topic's records, forwards or backwards, merging several partitions by timestamp.
 package struct RecordSearch: Sendable {
@@ -10,6 +11,11 @@ package struct RecordSearch: Sendable {
         package var next: [Int64]?
         /// The number of records examined.
         package var searched = 0
+        /// How many of them the filter rejected because they could not be decoded, and the reason for the first.
+        package var undecoded = 0
+        package var undecodedReason: String?
+        /// Messages that explain why data is missing.
+        package var notes: [String] = []
     }
 
     /// The matches found in one partition.
@@ -20,10 +26,19 @@ package struct RecordSearch: Sendable {
         var edge: Int64
     }
 
-    /// The remaining read budget of one partition, and the number of records examined.
-    private struct Effort {
-        var bytesLeft: Int
+    /// What has been examined so far.
+    private struct Tally {
         var searched = 0
+        var undecoded = 0
+        var undecodedReason: String?
+    }
+
+    /// The state of a search.
+    private struct Effort {
+        /// The remaining read budget of the current partition.
+        var bytesLeft = 0
+        var tally = Tally()
+        var decoder: PageDecoder
     }
 
     /// The read budget of a page over all partitions. At least one batch of each is read. When the budget is spent, the page ends with the
@@ -39,8 +54,8 @@ package struct RecordSearch: Sendable {
 
     /// Whether the newest records come first.
     package var isBackwards = true
-    /// If set, only records that contain it in the key, the value or a header are returned.
-    package var needle: Needle?
+    package var filter = RecordFilter()
+    package var decoder = PageDecoder(registry: nil)
     /// The maximum number of records per page.
     package var count = 50
     /// Longer keys and values are truncated.
@@ -58,11 +73,11 @@ package struct RecordSearch: Sendable {
         var page = Page()
         var found: [(offsets: [Int64], edge: Int64)] = []
         let share = Self.pageBytesMax / max(1, ranges.count { !$0.offsets.isEmpty })
+        var effort = Effort(decoder: decoder)
         for (partition, offsets) in ranges {
-            var effort = Effort(bytesLeft: share)
+            effort.bytesLeft = share
             let stretch = isBackwards ? try await readBack(offsets, partition, &effort) : try await read(offsets, partition, &effort)
             page.records = merged(page.records, stretch.records)
-            page.searched += effort.searched
             found.append((stretch.records.map(\.offset), stretch.edge))
         }
         let next = zip(ranges, found).map { range, found -> Int64 in
@@ -70,7 +85,37 @@ package struct RecordSearch: Sendable {
             return shown < found.offsets.count ? found.offsets[shown] + (isBackwards ? 1 : 0) : found.edge
         }
         if next != ranges.map({ isBackwards ? $0.offsets.lowerBound : $0.offsets.upperBound }) { page.next = next }
+        (page.searched, page.undecoded, page.undecodedReason) = (effort.tally.searched, effort.tally.undecoded, effort.tally.undecodedReason)
+        await effort.decoder.decode(&page.records, bytesMax: shownBytesMax)
+        await markTransactions(&page)
         return page
+    }
+
+    /// Passes the record at an offset to `body` without truncation, if it still exists.
+    package func withRecord(at offset: Int64, in partition: Int32, _ body: (RecordView, [RecordHeader]) throws -> Void) async throws {
+        var effort = Effort(decoder: decoder)
+        guard let batch = try await fetch(partition, from: offset, &effort).first else { return }
+        try forEachRecord(in: batch, partition) { record in
+            guard record.offset == offset else { return }
+            var headers: [RecordHeader] = []
+            try record.forEachHeader { headers.append(RecordHeader(name: ByteBuffer(bytes: $0), value: $1.map { ByteBuffer(bytes: $0) })) }
+            try body(record, headers)
+        }
+    }
+
+    private func markTransactions(_ page: inout Page) async {
+        let partitions = Set(page.records.filter { $0.transaction != nil }.map(\.partition))
+        guard !partitions.isEmpty else { return }
+        do {
+            for partition in try await client.topic(topic).partitions where partitions.contains(partition.index) {
+                var lookup = TransactionLookup(
+                    place: TopicPartition(topic, partition.index), leader: partition.leader, client: client,
+                    bytesLeft: Self.pageBytesMax / partitions.count)
+                try await lookup.mark(&page.records)
+            }
+        } catch {
+            page.notes.append("it is not known whether some transactions were committed: \(error)")
+        }
     }
 
     /// Merges by timestamp without sorting. Each partition stays in offset order, so that the next page can resume from a single offset.
@@ -91,7 +136,7 @@ package struct RecordSearch: Sendable {
         while stretch.edge < offsets.upperBound, stretch.records.count < count, effort.bytesLeft > 0 {
             if batches.isEmpty { batches = try await fetch(partition, from: stretch.edge, &effort) }
             guard let batch = batches.popFirst() else { return Stretch(records: stretch.records, edge: offsets.upperBound) }
-            stretch.records += try matches(in: batch, offsets, partition, &effort)
+            stretch.records += try await matches(in: batch, offsets, partition, &effort)
             stretch.edge = min(batch.header.nextOffset, offsets.upperBound)
         }
         return stretch
@@ -106,16 +151,16 @@ package struct RecordSearch: Sendable {
             var position = max(offsets.lowerBound, stretch.edge - span)
             var window = Stretch(edge: position)
             var batches: ArraySlice<RecordBatch> = []
-            let before = effort
+            let before = effort.tally
             while position < stretch.edge {
                 // Discard a partly read window: it would leave a gap before the records already found.
                 guard effort.bytesLeft > 0 else {
-                    effort.searched = before.searched
+                    effort.tally = before
                     return stretch
                 }
                 if batches.isEmpty { batches = try await fetch(partition, from: position, &effort) }
                 guard let batch = batches.popFirst(), batch.header.baseOffset < stretch.edge else { break }
-                let found = try matches(in: batch, offsets.lowerBound..<stretch.edge, partition, &effort)
+                let found = try await matches(in: batch, offsets.lowerBound..<stretch.edge, partition, &effort)
                 window.records = Array((found + window.records).prefix(count + 1))
                 window.edge = max(offsets.lowerBound, min(window.edge, batch.header.baseOffset))
                 position = batch.header.nextOffset
@@ -142,43 +187,53 @@ package struct RecordSearch: Sendable {
     }
 
     /// The matching records of a batch, in search order.
-    private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) throws
+    private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) async throws
         -> [BrowsedRecord]
     {
-        guard batch.hasValidChecksum else {
-            throw KafkaClientError.invalid("the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
+        let (bytesLeft, tally, work) = (effort.bytesLeft, effort.tally, effort.decoder.work)
+        while true {
+            let found = try scan(batch, offsets, partition, &effort)
+            guard await effort.decoder.loadMissing(earlierWork: work) else { return found }
+            (effort.bytesLeft, effort.tally) = (bytesLeft, tally)
         }
+    }
+
+    private func scan(_ batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) throws -> [BrowsedRecord] {
         // Copy only the records that may be shown: a small batch can contain millions of records or headers.
         var found = CircularBuffer<BrowsedRecord>()
         var bytes = 0
-        func visit(_ record: RecordView) throws {
-            var isMatch = needle == nil
-            func look(_ field: UnsafeRawBufferPointer?) {
-                bytes += Self.fieldBytesMin + (field?.count ?? 0)
-                if !isMatch, let field, let needle { isMatch = needle.isIn(bytes: field) }
-            }
-            look(record.key)
-            look(record.value)
-            try record.forEachHeader { name, value in
-                look(name)
-                look(value)
-            }
+        let work = effort.decoder.work
+        try forEachRecord(in: batch, partition) { record in
+            bytes += 2 * Self.fieldBytesMin + (record.key?.count ?? 0) + (record.value?.count ?? 0)
+            try record.forEachHeader { name, value in bytes += 2 * Self.fieldBytesMin + name.count + (value?.count ?? 0) }
             guard offsets.contains(record.offset) else { return }
-            effort.searched += 1
-            guard isMatch, isBackwards || found.count <= count else { return }
-            if found.count > count { found.removeFirst() }
-            found.append(
-                try BrowsedRecord(record, partition: partition, isTransactional: batch.header.isTransactional, bytesMax: shownBytesMax))
-        }
-        if !batch.header.isControl {
-            var failure: (any Error)?
-            try batch.forEachRecord(limit: Self.batchBytesMax) { record in
-                do { try visit(record) } catch { failure = error }
-                return failure == nil
+            effort.tally.searched += 1
+            guard isBackwards || found.count <= count else { return }
+            switch try filter.verdict(on: record, &effort.decoder) {
+            case .mismatch: break
+            case .undecoded(let error):
+                effort.tally.undecoded += 1
+                effort.tally.undecodedReason = effort.tally.undecodedReason ?? error.description
+            case .match:
+                if found.count > count { found.removeFirst() }
+                found.append(try BrowsedRecord(record, in: batch.header, partition: partition, bytesMax: shownBytesMax, effort.decoder))
             }
-            if let failure { throw failure }
         }
-        effort.bytesLeft -= max(bytes, batch.header.sizeInBytes)
+        effort.bytesLeft -= max(bytes, batch.header.sizeInBytes) + effort.decoder.work - work
         return isBackwards ? Array(found.reversed()) : Array(found)
+    }
+
+    /// Skips transaction markers.
+    private func forEachRecord(in batch: RecordBatch, _ partition: Int32, _ visit: (RecordView) throws -> Void) throws {
+        guard batch.hasValidChecksum else {
+            throw KafkaClientError.invalid("the batch at offset \(batch.header.baseOffset) of partition \(partition) fails its checksum")
+        }
+        guard !batch.header.isControl else { return }
+        var failure: (any Error)?
+        try batch.forEachRecord(limit: Self.batchBytesMax) { record in
+            do { try visit(record) } catch { failure = error }
+            return failure == nil
+        }
+        if let failure { throw failure }
     }
 }

@@ -19,6 +19,7 @@ enum ConsoleChanges {
             case "add-partitions": AddPartitions.self
             case "configure-topic": ConfigureTopic.self
             case "produce": ProduceRecord.self
+            case "resend": ResendRecord.self
             case "reset-offsets": CommitPlan.self
             case "rewind-offsets": RewindChange.self
             case "delete-group": DeleteGroup.self

@@ -103,52 +103,5 @@ extension ConsolePages {
         return page
     }
 
-    /// The most partitions that one search reads. The offsets of all of them must fit into the URL of the next page.
-    private static let partitionsMax = 500
-    /// The size limit of a key or value that is requested in full. A longer one is still truncated.
-    private static let wholeBytesMax = 8 << 20
-
-    func records() async throws -> RecordSearch.Page {
-        if let cause = guest.noRecords { throw ConsoleProblem(.forbidden, cause) }
-        let topic = try await client.topic(query.text("name"))
-        let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
-        guard places.count <= Self.partitionsMax else {
-            throw ConsoleProblem(.badRequest, "at most \(Self.partitionsMax) partitions can be read at once: choose one")
-        }
-        let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
-        var search = RecordSearch(topic.name, client)
-        search.isBackwards = from == "newest" || from == "live"
-        search.needle = query["search"].map { Needle($0) }
-        if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places)
-        let ranges = try zip(places, await positions(from, in: places)).map { place, position in
-            guard let start = starts[place], let end = ends[place], start <= end else {
-                throw ConsoleProblem(.notFound, "there is no partition \(place): the topic has \(topic.partitions.count)")
-            }
-            let edge = min(max(position, start), end)
-            return (partition: place.partition, offsets: search.isBackwards ? start..<edge : edge..<end)
-        }
-        return try await search.page(of: ranges)
-    }
-
-    /// The offset at which the search starts in each partition. It may be out of range.
-    private func positions(_ from: String, in places: [TopicPartition]) async throws -> [Int64] {
-        if let next = query["next"] {
-            let offsets = next.split(separator: "_").compactMap { Int64($0) }
-            guard offsets.count == places.count else {
-                throw ConsoleProblem(
-                    .badRequest, "next: expected an offset for each of \(places.count) partitions; begin with the first page")
-            }
-            return offsets
-        }
-        switch from {
-        case "oldest": return places.map { _ in 0 }
-        case "offset": return Array(repeating: try query.number("at"), count: places.count)
-        case "time":
-            let found = try await client.offsets(of: .timestamp(query.time("at")), in: places)
-            return places.map { place in found[place].flatMap { $0 >= 0 ? $0 : nil } ?? .max }
-        default: return places.map { _ in .max }
-        }
-    }
+    func records() async throws -> RecordSearch.Page { try await RecordPages(client: client, guest: guest, query: query).page() }
 }

@@ -2,6 +2,7 @@ package import AdminAPI
 import Authentication
 import Authorization
 import ClusterMetadata
+import ClusterTools
 import Environment
 import Foundation
 import Gateway
@@ -22,6 +23,8 @@ package actor WebConsole {
         var readOnly: String?
         /// Why the user may not read records; nil if only the cluster's ACLs apply.
         var noRecords: String?
+        /// Shared by all users; nil if none is configured.
+        var registry: SchemaRegistry?
     }
 
     /// What a page must know before it shows anything.
@@ -70,6 +73,7 @@ package actor WebConsole {
     private let loginIsReadOnly: String?
     /// The host names that requests may use; nil for any, because a token or TLS keeps other sites out.
     private let hosts: Set<String>?
+    private let registry: SchemaRegistry?
     private var node: Node?
     private var sessions: [String: Session] = [:]
     private var requests = 0
@@ -87,6 +91,7 @@ package actor WebConsole {
                 authorities: console.authorities, authoritiesPassword: console.authoritiesPassword)
         }
         self.target = target
+        registry = console.registry.map(SchemaRegistry.init)
         mechanisms = console.listener?.login?.mechanisms ?? []
         anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
         let advice = "to allow changes with the admin token, set console.listener=\(console.listener?.name ?? "")"
@@ -118,7 +123,8 @@ package actor WebConsole {
     // MARK: Who is let in
 
     func admit(_ request: ConsoleRequest) throws -> Guest {
-        guard let guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
+        guard var guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
+        guest.registry = registry
         return guest
     }
 

@@ -133,6 +133,14 @@ def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Call
     alice.call("records?name=t", status=403)
     node.martlet("acls", "add", "alice", "--allow", "read", "--topic", "t")
     until("every node knows the rule", lambda: alice.open("records?name=t").status == 200)
+    # Sending a record again needs Read on its topic and Write on the target.
+    [record] = alice.get("records", name="t")["records"]
+    root.post("create-topic", topic="u")
+    node.martlet("acls", "add", "alice", "--allow", "write", "--topic", "u")
+    again = {"topic": "t", "partition": record["partition"], "offset": 0, "timestamp": record["timestamp"], "target": "u", "targetPartition": 0}
+    until("every node knows the rule", lambda: alice.open("resend", again).status == 200)
+    alice.call("resend", {**again, "target": "t"}, status=403)
+    alice.call("resend", {**again, "topic": "u", "partition": 0}, status=403)
     for change in ("produce", "delete-topic", "delete-group", "reset-offsets"):
         alice.call(change, {"topic": "t", "group": "g", "plan": []}, status=403)
     node.martlet("acls", "add", "alice", "--deny", "read", "--topic", "t", "--host", "127.0.0.2")

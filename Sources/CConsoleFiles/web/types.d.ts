@@ -43,12 +43,12 @@ interface TopicPartition extends Replicas { partition: number; start?: number; e
 interface TopicPage {
   topic: TopicRow; may: string[]; partitions?: TopicPartition[]; paging?: Paging; settings?: Setting[]; groups?: GroupsPage; records?: RecordsPage;
 }
-interface Bytes { size: number; base64: string }
+interface Bytes { size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string }; problem?: string }
 interface FoundRecord {
   partition: number; offset: number; timestamp: number; key?: Bytes; value?: Bytes;
-  headers: { name: Bytes; value?: Bytes }[]; headerCount: number; isTransactional: boolean;
+  headers: { name: Bytes; value?: Bytes }[]; headerCount: number; transaction?: "committed" | "aborted" | "open" | "unknown";
 }
-interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
+interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number; undecoded: number; undecodedReason?: string; notes: string[] }
 
 interface GroupRow { name: string; state: string; type: string; topics?: string[]; lag?: number; members?: number }
 interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number }

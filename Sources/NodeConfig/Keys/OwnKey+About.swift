@@ -64,6 +64,18 @@ extension OwnKey {
             About(
                 "file", "tls.ca, or else the system's trusted CAs", allowed: "the path of a PEM file",
                 "The CAs that issue the certificates of the web console's listener.")
+        case .registryURL:
+            About(
+                "url", nil, allowed: "http://HOST:PORT or https://HOST:PORT, optionally with a path",
+                "The schema registry with which the web console decodes Avro, Protobuf and JSON Schema records.")
+        case .registryUser:
+            About("name", nil, allowed: "a user name or an API key", "The user for HTTP basic authentication to the schema registry.")
+        case .registryPasswordFile:
+            About(
+                "file", nil, allowed: "the path of a file",
+                "The file whose first line is the password for the schema registry. The file may change while the node runs.")
+        case .registryCA:
+            About("file", "the system's trusted CAs", allowed: "the path of a PEM file", "The CAs that issue the schema registry's certificate.")
         case .peers:
             About(
                 "id@host:port,...", "this node alone",

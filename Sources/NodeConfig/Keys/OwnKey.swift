@@ -11,6 +11,10 @@ package enum OwnKey: String, CaseIterable {
     case adminSecurity = "admin.security"
     case consoleListener = "console.listener"
     case consoleCA = "console.ca"
+    case registryURL = "console.schema-registry.url"
+    case registryUser = "console.schema-registry.user"
+    case registryPasswordFile = "console.schema-registry.password-file"
+    case registryCA = "console.schema-registry.ca"
     case advertised
     case peers
     case peerListen = "peer-listen"

@@ -11,6 +11,8 @@ package struct ConsoleOptions {
     package var authoritiesPassword: String?
     /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
+    /// The schema registry with which records are decoded; nil for none.
+    package var registry: RegistryOptions?
 
     /// Nil if the console is switched off.
     init?(_ settings: [String: Setting], _ listeners: [ListenerOptions], admin: HostPort, peerHosts: [String]) throws(ConfigurationError) {
@@ -36,6 +38,13 @@ package struct ConsoleOptions {
         }
         authorities = settings[OwnKey.consoleCA.rawValue]?.value ?? listener?.tls?.files.authorities
         authoritiesPassword = listener?.tls?.files.authoritiesPassword
+        let names: RegistryOptions.Names = (
+            OwnKey.registryURL.rawValue, OwnKey.registryUser.rawValue, OwnKey.registryPasswordFile.rawValue, OwnKey.registryCA.rawValue
+        )
+        // Templates of containers set unused variables to the empty string.
+        func value(_ key: String) -> String? { settings[key].flatMap { $0.value.isEmpty ? nil : $0.value } }
+        registry = try RegistryOptions(
+            url: value(names.url), user: value(names.user), passwordFile: value(names.passwordFile), ca: value(names.ca), names: names)
     }
 
     /// The listeners that the console may use. SASL listeners come first. Without any, an admin port that other machines can reach may use

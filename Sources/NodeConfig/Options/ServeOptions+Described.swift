@@ -2,7 +2,8 @@ extension ServeOptions {
     /// Martlet's own settings that a new node of the cluster needs too.
     private static let sharedKeys: Set<OwnKey> = [
         .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .queueBroker, .queueFiler,
-        .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy,
+        .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy, .registryURL, .registryUser,
+        .registryPasswordFile, .registryCA,
     ]
 
     /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is

@@ -114,7 +114,7 @@ package struct ServeOptions {
         case .tlsCA: node.settings[BrokerConfigs.sslTruststoreLocation.name] = value
         case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
         case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
-        case .consoleListener, .consoleCA: break  // And ConsoleOptions.
+        case .consoleListener, .consoleCA, .registryURL, .registryUser, .registryPasswordFile, .registryCA: break  // And ConsoleOptions.
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)

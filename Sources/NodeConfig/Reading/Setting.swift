@@ -40,7 +40,7 @@ package struct Setting: Hashable {
     }
 
     var isSecret: Bool {
-        if key == OwnKey.archiveProxy.rawValue { return value.contains("@") }
+        if key == OwnKey.archiveProxy.rawValue || key == OwnKey.registryURL.rawValue { return value.contains("@") }
         return BrokerConfigs.definition(key)?.isSensitive ?? false || Self.secretEndings.contains(where: key.hasSuffix)
     }
 

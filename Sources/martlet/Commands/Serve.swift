@@ -45,6 +45,10 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.adminSecurity)) var adminSecurity: String?
     @Option(help: .about(.consoleListener)) var consoleListener: String?
     @Option(help: .about(.consoleCA), completion: .file()) var consoleCa: String?
+    @Option(help: .about(.registryURL)) var consoleSchemaRegistryUrl: String?
+    @Option(help: .about(.registryUser)) var consoleSchemaRegistryUser: String?
+    @Option(help: .about(.registryPasswordFile), completion: .file()) var consoleSchemaRegistryPasswordFile: String?
+    @Option(help: .about(.registryCA), completion: .file()) var consoleSchemaRegistryCa: String?
     @Option(help: .about(.peers)) var peers: String?
     @Option(help: .about(.peerListen)) var peerListen: String?
     @Option(help: .about(.peerAdvertised)) var peerAdvertised: String?
@@ -92,6 +96,8 @@ struct Serve: AsyncParsableCommand {
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
             (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption), (.archiveKMSKey, archiveKmsKey),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
+            (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),
+            (.registryPasswordFile, consoleSchemaRegistryPasswordFile), (.registryCA, consoleSchemaRegistryCa),
         ]
         return own.compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag(key.flagName)) }

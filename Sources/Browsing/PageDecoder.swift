@@ -1,0 +1,89 @@
+import KafkaRecords
+package import RecordFormats
+
+/// Decodes keys and values for one page of records, within limits on the schemas that it looks up and on the work that it does.
+///
+/// Records are scanned synchronously. A scan therefore only notes the schemas that it lacks, and is repeated after `loadMissing`.
+package struct PageDecoder: Sendable {
+    private static let schemasMax = 100
+    /// After this time in the registry, no further schema is looked up.
+    private static let lookupTimeMax: Duration = .seconds(4)
+    /// In bytes of output. Searching and displaying each have this much.
+    private static let workMax = 128 << 20
+
+    package var keyFormat = FieldFormat.auto
+    package var valueFormat = FieldFormat.auto
+    private let registry: (any SchemaSource)?
+    private var schemas: [SchemaID: Result<RecordSchema, FormatError>] = [:]
+    private var missing: [SchemaID] = []
+    private var lookupTime = Duration.zero
+    private(set) var work = 0
+
+    package init(registry: (any SchemaSource)?) { self.registry = registry }
+
+    /// Nil if there is nothing to decode.
+    func field(of record: RecordView, isKey: Bool) throws -> EncodedField? {
+        guard let bytes = isKey ? record.key : record.value else { return nil }
+        var header: [UInt8]?
+        if record.headerCount > 0 {
+            let wanted = EncodedField.schemaHeader(isKey: isKey).utf8
+            try record.forEachHeader { name, value in if name.elementsEqual(wanted) { header = value.map { Array($0) } } }
+        }
+        return EncodedField(bytes, as: isKey ? keyFormat : valueFormat, isKey: isKey, header: header)
+    }
+
+    mutating func decode(_ field: EncodedField) -> Result<DecodedField, FormatError> {
+        guard work < Self.workMax else { return .failure(FormatError("one page decodes at most \(Self.workMax >> 20) MiB")) }
+        let found = field.schemaID.map { schema($0) }
+        return field.decoded(with: found, work: &work)
+    }
+
+    private mutating func schema(_ id: SchemaID) -> Result<RecordSchema, FormatError> {
+        if let known = schemas[id] { return known }
+        guard registry != nil else {
+            return .failure(FormatError("it seems to have schema \(id), but console.schema-registry.url is not set"))
+        }
+        if schemas.count + missing.count < Self.schemasMax, !missing.contains(id) { missing.append(id) }
+        return .failure(FormatError("schema \(id) was not looked up: one page uses at most \(Self.schemasMax) schemas"))
+    }
+
+    /// - Parameter earlierWork: the value of `work` before the scan, which is not counted if it must be repeated.
+    /// - Returns: whether any schema was missing.
+    mutating func loadMissing(earlierWork: Int) async -> Bool {
+        guard let registry, !missing.isEmpty else { return false }
+        for id in missing {
+            let began = ContinuousClock.now
+            if lookupTime < Self.lookupTimeMax, !Task.isCancelled {
+                schemas[id] = await registry.schema(id)
+            } else {
+                schemas[id] = .failure(FormatError("schema \(id) was not looked up: the schema registry is slow", isOfRegistry: true))
+            }
+            lookupTime += .now - began
+        }
+        (missing, work) = ([], earlierWork)
+        return true
+    }
+
+    /// Decodes the records that the page shows.
+    mutating func decode(_ records: inout [BrowsedRecord], bytesMax: Int) async {
+        // Values first: binary keys may look like many different schema ids.
+        for id in records.map({ $0.value?.pending?.schemaID }) + records.map({ $0.key?.pending?.schemaID }) {
+            if let id { _ = schema(id) }
+        }
+        _ = await loadMissing(earlierWork: 0)
+        work = 0
+        for index in records.indices {
+            decode(&records[index].key, bytesMax: bytesMax)
+            decode(&records[index].value, bytesMax: bytesMax)
+        }
+    }
+
+    private mutating func decode(_ bytes: inout BrowsedRecord.Bytes?, bytesMax: Int) {
+        guard let field = bytes?.pending else { return }
+        bytes?.pending = nil
+        switch decode(field) {
+        case .success(let decoded): bytes?.decoded = BrowsedRecord.Decoded(decoded, bytesMax: bytesMax)
+        case .failure(let error): bytes?.problem = error.description
+        }
+    }
+}

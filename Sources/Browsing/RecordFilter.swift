@@ -1,0 +1,73 @@
+import KafkaRecords
+package import RecordFormats
+
+/// Selects records. A record must meet all conditions that are set. Keys and values match as they are stored, or as they are decoded.
+package struct RecordFilter: Sendable {
+    enum Verdict {
+        case match, mismatch
+        /// No match, but a key or value that might have matched could not be decoded.
+        case undecoded(FormatError)
+    }
+
+    /// Text that the key, the value or a header contains.
+    package var needle: Needle?
+    /// The whole key.
+    package var key: String?
+    /// `NAME`, or `NAME=VALUE` with the whole value.
+    package var header: String?
+    /// A condition on the value, which must be JSON or have a schema.
+    package var field: FieldCondition?
+
+    package init() {}
+
+    func verdict(on record: RecordView, _ decoder: inout PageDecoder) throws -> Verdict {
+        if let header, try !Self.has(header: header, record) { return .mismatch }
+        var failure: FormatError?
+        func decoded(isKey: Bool) throws -> DecodedField? {
+            guard let encoded = try decoder.field(of: record, isKey: isKey) else { return nil }
+            switch decoder.decode(encoded) {
+            case .success(let field): return field
+            case .failure(let error):
+                failure = error
+                return nil
+            }
+        }
+        var mismatch: Verdict { failure.map(Verdict.undecoded) ?? .mismatch }
+        if let key, record.key?.elementsEqual(key.utf8) != true {
+            guard let json = try decoded(isKey: true)?.json, json == key || json == "\"\(key)\"" else { return mismatch }
+        }
+        if let field {
+            guard let value = record.value else { return .mismatch }
+            let text = try decoded(isKey: false).map { ArraySlice($0.json.utf8) } ?? ArraySlice(value)
+            do {
+                guard field.holds(for: try JSONValue(parsing: text)) else { return .mismatch }
+            } catch {
+                return .undecoded(failure ?? FormatError("\(error)"))
+            }
+        }
+        guard let needle, try !Self.contains(needle, record) else { return .match }
+        for isKey in [false, true] { if let field = try decoded(isKey: isKey), needle.isIn(field.json) { return .match } }
+        return mismatch
+    }
+
+    private static func has(header: String, _ record: RecordView) throws -> Bool {
+        let wanted = header.utf8.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
+        var isFound = false
+        try record.forEachHeader { name, value in
+            if name.elementsEqual(wanted[0]), wanted.count == 1 || value?.elementsEqual(wanted[1]) == true { isFound = true }
+        }
+        return isFound
+    }
+
+    private static func contains(_ needle: Needle, _ record: RecordView) throws -> Bool {
+        var isFound = false
+        func look(_ field: UnsafeRawBufferPointer?) { if !isFound, let field { isFound = needle.isIn(bytes: field) } }
+        look(record.key)
+        look(record.value)
+        try record.forEachHeader { name, value in
+            look(name)
+            look(value)
+        }
+        return isFound
+    }
+}

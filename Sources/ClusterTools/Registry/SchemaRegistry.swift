@@ -1,0 +1,128 @@
+import Foundation
+import HTTPFetch
+import NIOCore
+import NIOHTTP1
+package import NodeConfig
+package import RecordFormats
+import TransportSecurity
+
+/// A client of a schema registry with Confluent's REST API. It only reads schemas, and caches them.
+package actor SchemaRegistry: SchemaSource {
+    private struct Entry {
+        var result: Result<RecordSchema, FormatError>
+        var expiry: ContinuousClock.Instant
+        /// What it counts towards the cache's limit.
+        var bytes: Int
+    }
+
+    /// The time limit for a schema with all of its references.
+    private static let patience: Duration = .seconds(5)
+    /// An id never changes its schema, but a test registry may be wiped and count from 1 again.
+    private static let schemaAgeMax: Duration = .seconds(600)
+    private static let failureAgeMax: Duration = .seconds(5)
+    /// In bytes of schema text. At the limit, the entries that expire first are dropped.
+    private static let cacheBytesMax = 16 << 20
+    /// What each entry counts in addition, which also limits their number.
+    private static let entryBytes = 8 << 10
+
+    private let options: RegistryOptions
+    private var cache: [SchemaID: Entry] = [:]
+    private var cacheBytes = 0
+    private var loading: [SchemaID: Task<Result<RecordSchema, FormatError>, Never>] = [:]
+    /// The last failure to reach the registry. For a short time, other lookups fail at once instead of waiting too.
+    private var outage: (error: FormatError, expiry: ContinuousClock.Instant)?
+
+    package init(_ options: RegistryOptions) { self.options = options }
+
+    package func schema(_ id: SchemaID) async -> Result<RecordSchema, FormatError> {
+        if let entry = cache[id], entry.expiry > .now { return entry.result }
+        if let task = loading[id] { return await task.value }
+        let task = Task { await load(id) }
+        loading[id] = task
+        var result = await task.value
+        loading[id] = nil
+        var age = Self.schemaAgeMax
+        if case .failure(let error) = result {
+            age = Self.failureAgeMax
+            // Keep an expired schema while the registry is down.
+            if error.isOfRegistry, case .success(let old)? = cache[id]?.result { result = .success(old) }
+        }
+        store(result, as: id, for: age)
+        return result
+    }
+
+    private func store(_ result: Result<RecordSchema, FormatError>, as id: SchemaID, for age: Duration) {
+        var bytes = Self.entryBytes
+        if case .success(let schema) = result { bytes += schema.textBytes }
+        cacheBytes -= cache.removeValue(forKey: id)?.bytes ?? 0
+        while cacheBytes + bytes > Self.cacheBytesMax, let first = cache.min(by: { $0.value.expiry < $1.value.expiry }) {
+            cacheBytes -= first.value.bytes
+            cache[first.key] = nil
+        }
+        cache[id] = Entry(result: result, expiry: .now + age, bytes: bytes)
+        cacheBytes += bytes
+    }
+
+    private nonisolated func load(_ id: SchemaID) async -> Result<RecordSchema, FormatError> {
+        let deadline = ContinuousClock.now + Self.patience
+        do {
+            return .success(try await RecordSchema.load(id) { try await self.get($0, until: deadline) })
+        } catch {
+            return .failure(FormatError("schema \(id): \(error)", isOfRegistry: (error as? FormatError)?.isOfRegistry ?? true))
+        }
+    }
+
+    private func get(_ path: String, until deadline: ContinuousClock.Instant) async throws -> JSONValue {
+        if let outage, outage.expiry > .now { throw outage.error }
+        let response: HTTPGet.Response
+        do {
+            response = try await request(path, timeout: deadline - .now).send()
+        } catch {
+            var cause = "\(error)"
+            if let error = error as? HTTPGet.Failure {
+                // This concerns only one schema.
+                if case .tooLarge = error { throw failure("cannot be read: \(error)") }
+                if case .timedOut = error { cause = "no response within \(Self.patience)" }
+            }
+            throw beginOutage("cannot be read: \(cause)")
+        }
+        switch response.status {
+        case 200: break
+        case 404:
+            // Other servers return 404 too, but without the registry's error code.
+            guard response.text.contains("error_code") else { throw failure("returned status 404 for \(path): check the URL's path") }
+            throw FormatError(path.hasPrefix("/schemas/") ? "the registry does not have it" : "the registry does not have \(path)")
+        case 401: throw beginOutage(options.login == nil ? "requires a user and a password" : "rejected the user or the password")
+        case 300..<400: throw failure("returned a redirect, which is not followed: configure the final URL")
+        default: throw failure("returned status \(response.status) for \(path)")
+        }
+        do {
+            return try JSONValue(parsing: ArraySlice(response.body.readableBytesView))
+        } catch {
+            throw failure("did not return a schema: \(error)")
+        }
+    }
+
+    /// The files are read for each request, so that they may be replaced.
+    private func request(_ path: String, timeout: Duration) throws -> HTTPGet {
+        let tls = options.isSecure ? try TLSDialler(authorities: options.authorities) : nil
+        var request = HTTPGet(
+            options.basePath + path, host: options.server.host, port: Int(options.server.port), tls: tls,
+            timeout: max(timeout, .milliseconds(1)))
+        // The schema is a JSON string, and escapes make it longer.
+        request.bytesMax = 2 * RecordSchema.textBytesMax
+        request.headers.add(name: "Accept", value: "application/vnd.schemaregistry.v1+json, application/json")
+        if let login = options.login {
+            let credentials = Data("\(login.user):\(try PasswordText.read(login.passwordFile))".utf8)
+            request.headers.add(name: "Authorization", value: "Basic \(credentials.base64EncodedString())")
+        }
+        return request
+    }
+
+    private func failure(_ what: String) -> FormatError { FormatError("the registry at \(options.url) \(what)", isOfRegistry: true) }
+
+    private func beginOutage(_ what: String) -> FormatError {
+        outage = (failure(what), .now + Self.failureAgeMax)
+        return failure(what)
+    }
+}

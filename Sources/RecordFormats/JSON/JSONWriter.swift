@@ -1,0 +1,100 @@
+import Foundation
+
+/// Writes JSON on one line, and counts the work of the decoder that calls it. Commas are inserted automatically.
+struct JSONWriter {
+    private var bytes: [UInt8] = []
+    /// The bytes written, plus the work that wrote nothing.
+    private(set) var work = 0
+    private let workMax: Int
+
+    init(workMax: Int) { self.workMax = workMax }
+
+    var text: String { String(decoding: bytes, as: UTF8.self) }
+
+    mutating func charge(_ amount: Int) throws {
+        work += amount
+        guard work <= workMax else { throw FormatError("it decodes to more than \(workMax) bytes") }
+    }
+
+    /// Writes a number, `true`, `false` or `null`, or an opening bracket.
+    mutating func token(_ text: String) throws {
+        if let last = bytes.last, last != UInt8(ascii: "["), last != UInt8(ascii: "{"), last != UInt8(ascii: ":") { try append(",") }
+        try append(text)
+    }
+
+    /// Writes text that no comma precedes, such as a closing bracket.
+    mutating func append(_ text: String) throws {
+        try charge(text.utf8.count)
+        bytes.append(contentsOf: text.utf8)
+    }
+
+    mutating func key(_ name: String) throws {
+        try string(name)
+        try append(":")
+    }
+
+    /// Also escapes the characters that control a terminal or change the direction of text.
+    mutating func string(_ text: String) throws {
+        try token("\"")
+        if text.utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
+            try append(text)
+        } else {
+            for scalar in text.unicodeScalars { try append(Self.escaped(scalar)) }
+        }
+        try append("\"")
+    }
+
+    mutating func base64(_ bytes: ArraySlice<UInt8>) throws { try string(Data(bytes).base64EncodedString()) }
+
+    /// JSON has no numbers for NaN and the infinities, so they become strings.
+    /// - Parameter shortest: the value's text, at the precision with which it was stored.
+    mutating func number(_ value: Double, shortest: String) throws {
+        guard !value.isFinite else { return try token(shortest) }
+        try string(value.isNaN ? "NaN" : value < 0 ? "-Infinity" : "Infinity")
+    }
+
+    mutating func double(bits: UInt64) throws { try number(Double(bitPattern: bits), shortest: Double(bitPattern: bits).description) }
+
+    mutating func float(bits: UInt64) throws {
+        let value = Float(bitPattern: UInt32(truncatingIfNeeded: bits))
+        try number(Double(value), shortest: value.description)
+    }
+
+    mutating func write(_ value: JSONValue) throws {
+        switch value {
+        case .literal(let text): try token(text)
+        case .string(let text): try string(text)
+        case .array(let items):
+            try token("[")
+            for item in items { try write(item) }
+            try append("]")
+        case .object(let members):
+            try token("{")
+            for member in members {
+                try key(member.name)
+                try write(member.value)
+            }
+            try append("}")
+        }
+    }
+
+    private static func escaped(_ scalar: Unicode.Scalar) -> String {
+        switch scalar.value {
+        case 0x22: "\\\""
+        case 0x5C: "\\\\"
+        case 0x0A: "\\n"
+        case 0x0D: "\\r"
+        case 0x09: "\\t"
+        case 0..<0x20, 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069:
+            "\\u" + ValueText.hex([UInt8(scalar.value >> 8), UInt8(scalar.value & 0xFF)])
+        default: String(scalar)
+        }
+    }
+}
+
+extension ArraySlice<UInt8> {
+    func validatedText() throws -> String {
+        guard let text = String(validating: self, as: UTF8.self) else { throw FormatError("a string is not UTF-8") }
+        return text
+    }
+}

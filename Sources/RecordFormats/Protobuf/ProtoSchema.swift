@@ -1,0 +1,131 @@
+import Foundation
+import SwiftProtobuf
+
+/// The messages and enums of a Protobuf schema and of its imports, with all type names resolved.
+struct ProtoSchema: Sendable {
+    typealias Scalar = Google_Protobuf_FieldDescriptorProto.TypeEnum
+
+    enum Kind: Sendable {
+        case scalar(Scalar)
+        /// An index in `messages`.
+        case message(Int)
+        case enumeration(names: [Int32: String], isNull: Bool)
+        /// A type of an import that the registry did not supply.
+        case unknown
+    }
+
+    struct Field: Sendable {
+        var name: String
+        var number: Int
+        var kind: Kind
+        var isRepeated: Bool
+        /// If false, an absent field has its type's default value.
+        var hasPresence: Bool
+        var oneof: Int32?
+    }
+
+    struct Message: Sendable {
+        /// With the package and the enclosing messages.
+        var name: String
+        var isMapEntry: Bool
+        var fields: [Field] = []
+        var nested: [Int] = []
+    }
+
+    private(set) var messages: [Message] = []
+    private(set) var types: [String: Kind] = [:]
+    /// The top-level messages of the schema itself.
+    private var roots: [Int] = []
+
+    /// - Parameter texts: the imported schemas, each before those that use it, and then the schema itself.
+    init(_ texts: [String]) throws {
+        var declared: [(fields: [Google_Protobuf_FieldDescriptorProto], isProto3: Bool)] = []
+        func add(
+            _ messages: [Google_Protobuf_DescriptorProto], _ enums: [Google_Protobuf_EnumDescriptorProto], in scope: String, isProto3: Bool,
+            to schema: inout ProtoSchema
+        ) throws -> [Int] {
+            for type in enums {
+                let name = try FormatLimits.qualified(type.name, in: scope)
+                var names: [Int32: String] = [:]
+                // Of several aliases, the first is the name.
+                for value in type.value.reversed() { names[value.number] = value.name }
+                schema.types[name] = .enumeration(names: names, isNull: name == "google.protobuf.NullValue")
+            }
+            var indexes: [Int] = []
+            for type in messages {
+                let (name, index) = (try FormatLimits.qualified(type.name, in: scope), schema.messages.count)
+                schema.messages.append(Message(name: name, isMapEntry: type.options.mapEntry))
+                schema.types[name] = .message(index)
+                declared.append((type.field, isProto3))
+                let nested = try add(type.nestedType, type.enumType, in: name, isProto3: isProto3, to: &schema)
+                schema.messages[index].nested = nested
+                indexes.append(index)
+            }
+            return indexes
+        }
+        for text in ProtoImports.texts + texts {
+            let file = try Self.file(text)
+            let roots = try add(file.messageType, file.enumType, in: file.package, isProto3: file.syntax == "proto3", to: &self)
+            self.roots = roots
+        }
+        for index in messages.indices {
+            let fields = declared[index].fields.map { link($0, in: messages[index].name, isProto3: declared[index].isProto3) }
+            messages[index].fields = fields
+        }
+    }
+
+    /// Registries return .proto text, except that some return a descriptor in base64 if a client has registered it in that form.
+    private static func file(_ text: String) throws -> Google_Protobuf_FileDescriptorProto {
+        guard let bytes = Data(base64Encoded: text) else { return try ProtoParser.parse(text) }
+        do {
+            return try Google_Protobuf_FileDescriptorProto(serializedBytes: [UInt8](bytes))
+        } catch {
+            throw FormatError("it is neither .proto text nor a descriptor (\(error))")
+        }
+    }
+
+    private func link(_ field: Google_Protobuf_FieldDescriptorProto, in scope: String, isProto3: Bool) -> Field {
+        let kind = field.hasTypeName ? resolve(field.typeName, in: scope) : .scalar(field.type)
+        var hasPresence = !isProto3 || field.proto3Optional || field.hasOneofIndex
+        switch kind {
+        case .message, .unknown: hasPresence = true
+        case .scalar, .enumeration: break
+        }
+        return Field(
+            name: field.name, number: Int(field.number), kind: kind, isRepeated: field.label == .repeated, hasPresence: hasPresence,
+            oneof: field.hasOneofIndex ? field.oneofIndex : nil)
+    }
+
+    /// Searches from the innermost scope outwards.
+    private func resolve(_ name: String, in scope: String) -> Kind {
+        guard name.utf8.count <= FormatLimits.nameBytesMax else { return .unknown }
+        if name.hasPrefix(".") { return types[String(name.dropFirst())] ?? .unknown }
+        var scope = scope[...]
+        while !scope.isEmpty {
+            if let kind = types["\(scope).\(name)"] { return kind }
+            scope = scope[..<(scope.lastIndex(of: ".") ?? scope.startIndex)]
+        }
+        return types[name] ?? .unknown
+    }
+
+    /// Reads the message indexes of Confluent's wire format: the path from the top of the file to the record's message.
+    func message(at input: inout PayloadReader) throws -> Int {
+        let count = try input.zigzag()
+        guard count >= 0, count <= FormatLimits.depthMax else { throw FormatError("it claims to have \(count) message indexes") }
+        var (choices, found) = (roots, 0)
+        // A count of 0 is short for the first message.
+        for _ in 0..<max(1, count) {
+            let index = count == 0 ? 0 : try input.zigzag()
+            guard choices.indices.contains(index) else { throw FormatError("the schema has no message at index \(index)") }
+            found = choices[index]
+            // A serializer that works from descriptors also counts the entries of maps, which the text does not declare.
+            if messages[found].isMapEntry {
+                let declared = choices.filter { !messages[$0].isMapEntry }
+                let shifted = index - (choices.count - declared.count)
+                if declared.indices.contains(shifted) { found = declared[shifted] }
+            }
+            choices = messages[found].nested
+        }
+        return found
+    }
+}

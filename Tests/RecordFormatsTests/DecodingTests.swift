@@ -1,0 +1,131 @@
+import Environment
+import Foundation
+import RecordFormats
+import Testing
+
+/// The JSON of a payload, or "error: " and the reason.
+private func decode(_ payload: [UInt8], _ schema: RecordSchema) throws -> String {
+    let field = try #require(([0, 0, 0, 0, 7] + payload).withUnsafeBytes { EncodedField($0, as: .auto, isKey: false, header: nil) })
+    var work = 0
+    switch field.decoded(with: .success(schema), work: &work) {
+    case .success(let decoded): return decoded.json
+    case .failure(let error): return "error: \(error)"
+    }
+}
+
+private func avro(_ text: String) throws -> RecordSchema { try RecordSchema(type: "AVRO", texts: [text]) }
+private func proto(_ text: String) throws -> RecordSchema { try RecordSchema(type: "PROTOBUF", texts: [text]) }
+
+private let avroText = """
+    {"type":"record","name":"a.R","fields":[{"name":"n","type":{"type":"long","logicalType":"timestamp-nanos"}},
+    {"name":"d","type":{"type":"bytes","logicalType":"decimal","scale":2}},{"name":"e","type":{"type":"enum","name":"E","symbols":["X"]}},
+    {"name":"m","type":{"type":"map","values":{"type":"array","items":["null","R","string"]}}}]}
+    """
+private let avroPayload: [UInt8] = [1, 2, 0xFF, 0, 2, 2, 0x6B, 3, 8, 0, 4, 2, 0x1B, 0, 0]
+private let protoText = """
+    syntax = "proto3"; package a; /* one */ // two
+    message M { option (x) = { y: "}" }; repeated sint32 n = 1 [packed = true]; map<int32, M> m = 2; oneof o { string s = 3; E e = 4; }
+      google.protobuf.Timestamp t = 5; google.protobuf.Any a = 6; google.protobuf.Value v = 7; M next = 8; enum E { X = 0; Y = -0x1; } }
+    """
+private let protoPayload: [UInt8] = [0, 0x0A, 2, 1, 2, 0x08, 4, 0x12, 2, 8, 5, 0x1A, 1, 0x61, 0x20, 0, 0x2A, 2, 8, 1, 0x3A, 2, 0x20, 1, 0x48, 9]
+private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}], "c": 18446744073709551617}"#
+
+@Suite struct DecodingTests {
+    @Test func avroReadsSizedBlocksAndEscapesControlCharacters() throws {
+        let expected = #"{"n":"1969-12-31T23:59:59.999999999Z","d":"-0.01","e":"X","m":{"k":[null,"\u001b"]}}"#
+        #expect(try decode(avroPayload, avro(avroText)) == expected)
+    }
+
+    @Test func protobufMixesPackedFieldsKeepsTheLastOfAOneofAndShowsUnknownFields() throws {
+        let expected = ##"{"n":[-1,1,2],"m":{"5":{"n":[],"m":{}}},"e":"X","t":"1970-01-01T00:00:01Z","v":true,"#9":[9]}"##
+        #expect(try decode(protoPayload, proto(protoText)) == expected)
+    }
+
+    @Test func jsonKeepsItsNumbersAndItsOrder() throws {
+        let expected = #"{"a":[1.5e3,-0,true,null,{"b":"😀\n"}],"c":18446744073709551617}"#
+        #expect(try decode(Array(jsonText.utf8), RecordSchema(type: "JSON", texts: [])) == expected)
+    }
+
+    @Test func messageIndexesMayOrMayNotCountTheEntriesOfMaps() throws {
+        let schema = try proto("message A { map<string, int32> m = 1; message B { optional int32 b = 1; } }")
+        for index: UInt8 in [0, 2] { #expect(try decode([4, 0, index, 8, 1], schema) == #"{"b":1}"#) }
+        #expect(try decode([2, 2], schema).hasSuffix("no message at index 1"))
+    }
+
+    @Test func billionsOfEmptyItemsEndAtTheOutputLimit() throws {
+        let schema = try avro(#"{"type":"array","items":{"type":"record","name":"Empty","fields":[]}}"#)
+        #expect(try decode([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 0], schema).contains("decodes to more than"))
+    }
+
+    @Test func deepNestingIsRejected() throws {
+        #expect(try decode([], avro(#"{"type":"record","name":"R","fields":[{"name":"r","type":"R"}]}"#)).contains("levels deep"))
+        #expect(try decode([0] + Array(repeating: 0x43, count: 100_000), proto(protoText)).contains("levels deep"))
+        #expect(try decode(Array(repeating: 0x5B, count: 100_000), RecordSchema(type: "JSON", texts: [])).contains("levels"))
+        #expect(throws: FormatError.self) { try proto(String(repeating: "message M {", count: 1000)) }
+    }
+
+    @Test func referencesAreFetchedOnceAndTheirNumberIsLimited() async throws {
+        func entry(_ subject: String) throws -> JSONValue {
+            try JSONValue(parsing: ArraySlice(#"{"schema":"\"int\"","references":[{"subject":"\#(subject)","version":1}]}"#.utf8))
+        }
+        var paths: [String] = []
+        _ = try await RecordSchema.load(.number(1)) { path in
+            paths.append(path)
+            return try entry("a/b?")
+        }
+        #expect(paths == ["/schemas/ids/1", "/subjects/a%2Fb%3F/versions/1?deleted=true"])
+        await #expect(throws: FormatError.self) { try await RecordSchema.load(.number(1)) { try entry("s\($0.count)") } }
+    }
+
+    @Test(arguments: [
+        ("a", true), ("z", false), ("a=1500", true), ("$.a[4].b", true), ("a[3].b", false), ("a.b != x", true), ("a[1]>0", false),
+        ("c=18446744073709551616", false), ("c > 18446744073709551616", true), ("a='1500'", false), ("a=null", true),
+    ])
+    func aConditionFindsItsField(condition: String, holds: Bool) throws {
+        #expect(try FieldCondition(condition).holds(for: JSONValue(parsing: ArraySlice(jsonText.utf8))) == holds)
+    }
+
+    /// `MARTLET_SEEDS=A..B` runs other seeds.
+    @Test func damagedRecordsAndSchemasGiveValidJSONOrAnError() throws {
+        let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "1..1500").split(separator: ".").compactMap { UInt64($0) }
+        let samples = [("AVRO", avroText, avroPayload), ("PROTOBUF", protoText, protoPayload), ("JSON", "", Array(jsonText.utf8))]
+        let schemas = try samples.map { try RecordSchema(type: $0.0, texts: [$0.1]) }
+        var (decoded, rejected) = (0, 0)
+        for seed in try #require(bounds.first)...#require(bounds.last) {
+            var random = SeededRandom(seed: seed)
+            func damaged(_ original: [UInt8]) -> [UInt8] {
+                var bytes = original
+                for _ in 0...Int.random(in: 0..<3, using: &random) where !bytes.isEmpty {
+                    let (at, from) = (Int.random(in: bytes.indices, using: &random), Int.random(in: original.indices, using: &random))
+                    switch Int.random(in: 0..<4, using: &random) {
+                    case 0: bytes[at] = UInt8.random(in: 0...255, using: &random)
+                    case 1: bytes.remove(at: at)
+                    case 2: bytes.insert(contentsOf: original[from...].prefix(12), at: at)
+                    default: bytes.insert(contentsOf: Array(repeating: 0xFF, count: from % 10), at: at)
+                    }
+                }
+                return bytes
+            }
+            for (sample, intact) in zip(samples, schemas) {
+                var cases = (0..<5).map { _ in (damaged(sample.2), intact) }
+                let text = String(decoding: damaged(Array(sample.1.utf8)), as: UTF8.self)
+                switch Result(catching: { try RecordSchema(type: sample.0, texts: [text]) }) {
+                case .success(let schema): cases.append((sample.2, schema))
+                case .failure(let error): #expect(error is FormatError)
+                }
+                for (payload, schema) in cases {
+                    let json = try decode(payload, schema)
+                    guard !json.hasPrefix("error: ") else {
+                        rejected += 1
+                        continue
+                    }
+                    decoded += 1
+                    #expect(throws: Never.self, "MARTLET_SEEDS=\(seed)..\(seed) scripts/test-module RecordFormats") {
+                        try JSONValue(parsing: ArraySlice(json.utf8))
+                    }
+                }
+            }
+        }
+        #expect(decoded > 0 && rejected > 0)
+    }
+}
