@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
@@ -46,14 +47,24 @@ struct TopicUse {
         (asked.partition, asked.fetchOffset, asked.partitionMaxBytes) = (partition, offset, 1 << 20)
         let fetchTopic = FetchRequest.FetchTopic.with { ($0.topicId, $0.partitions) = (id, [asked]) }
         let request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (0, 0, [fetchTopic]) }
+        let askedAt = world.queue.now
         link.ask(request, 13...17, world) { (answer, world) throws(SimulationFailure) in
             let result = answer?.responses.first?.partitions.first
             guard let result, result.errorCode == .none else { return done(world, result?.errorCode) }
             let reached = try model.read(result.records?.buffer ?? ByteBuffer(), from: offset, below: result.highWatermark)
-            if reached >= end { return done(world, result.errorCode) }
+            if reached >= end || mayBeBehind(since: askedAt, world) { return done(world, result.errorCode) }
             guard reached > offset else { throw topic.failure("is read up to \(reached), but \(end) was acknowledged") }
             fetch(from: reached, upTo: end, link, world, done)
             link.flush(world)
+        }
+    }
+
+    /// Whether a replica that serves reads without a majority may have responded. It can lack acknowledged records.
+    private func mayBeBehind(since askedAt: Int64, _ world: SimulatedWorld) -> Bool {
+        let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.gateway.controller?.image }
+        return images.contains { image in
+            guard let record = image.topics[topic.name], record.id == id, partition < record.partitions.count else { return false }
+            return world.readOnlyHistory.mayAnswer(record.partitions[Int(partition)].group, askedAt: askedAt)
         }
     }
 
