@@ -39,10 +39,13 @@ struct ResetOffsets: AsyncParsableCommand {
 
     @Option(help: "To this offset.") var toOffset: Int64?
 
-    @Option(help: ArgumentHelp("To the first record at or after this time, such as 2026-11-22T10:00:00Z.", valueName: "time"))
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("To the first record at or after this time, such as 2026-11-22T10:00:00Z or -1h.", valueName: "time"))
     var toDatetime: String?
 
     @Option(
+        parsing: .unconditional,
         help: ArgumentHelp(
             "To what the group had committed at this time, according to `martlet groups history`. All topics, unless some are named.",
             valueName: "time"))
