@@ -85,10 +85,9 @@ final class SimulatedWorld {
         adjust(&profile)
         if lost == nil { ConsumerGroupWorkload.adjust(&profile, seed: seed) }
         if lost == nil { EdgeCaseWorkload.adjust(&profile) }
+        if seed % 6 == 4, mutant == nil { profile.crowd(seed: seed) }
         if profile.hasBitRot, profile.nodes > 2 {
-            // With a second bad disk, the last healthy copy of a record could be lost.
-            profile.misfortunes.removeAll { $0 == .lostDisk }
-            (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
+            BitRot.adjust(&profile)
             bitRot = BitRot(seed: seed, nodes: profile.nodes)
         }
         profile.disk.copiesOnWrite = seed.isMultiple(of: 4)
