@@ -156,7 +156,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -193,7 +193,8 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", "HTTPFetch", "RecordFormats", bytes, nioPosix, nioHTTP1,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
+                "HTTPFetch", "RecordFormats", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",

@@ -62,7 +62,8 @@ package struct Server {
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
         let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(
-            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax)
+            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
+            checkpointThreads: options.node.limits.disk.checkpointThreads)
         if let store { Self.visit(store, environment) }
         let adminTLS = try options.admin.tls.map {
             try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
@@ -74,7 +75,7 @@ package struct Server {
         for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
         if filesMax < Self.filesWanted {
             logger.warning(
-                "this process may open only \(filesMax) files and sockets, and needs one for each connection and each partition: raise the limit (ulimit -n, LimitNOFILE)"
+                "this process may open only \(filesMax) files and sockets, and needs one for each connection: raise the limit (ulimit -n, LimitNOFILE)"
             )
         }
         #if MARTLET_UNOPTIMISED
@@ -84,9 +85,10 @@ package struct Server {
         var configuration = options.node
         configuration.release = Release.version
         configuration.settings.merge(options.describedSettings) { own, _ in own }
-        // An ephemeral node keeps all files of a partition open.
-        let filesPerPartition = options.isEphemeral ? 8 : 2
-        configuration.limits.metadata.partitionsMax = min(configuration.limits.metadata.partitionsMax, filesMax / filesPerPartition)
+        configuration.limits.metadata.processFilesMax = filesMax
+        configuration.limits.metadata.isEphemeral = options.isEphemeral
+        configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, filesMax / 2)
+        configuration.limits.recordLog.descriptorsMax = OpenFiles.unreserved(of: filesMax)
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
@@ -139,14 +141,16 @@ package struct Server {
         admin.stops()
         await console?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
+        let stopBegan = environment.clock.now
         var flush = FinalFlush(node, logger: logger)
         await flush.flushCluster()
         if await handOver(node, cores: cores) { await letClientsMove(cores) }
         try await listeners.close()
         await drain(cores)
         await flush.flushNode()
+        let deadline = max(stopBegan + Self.stopTime, environment.clock.now + Self.checkpointTimeMin)
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
-            node.checkpointAll { done.resume() }
+            node.checkpointAll(until: deadline) { done.resume() }
         }
         probes?.cancel()
         try await entry.mesh?.stop()
@@ -155,6 +159,11 @@ package struct Server {
         try await store?.close()
         logger.info("stopped")
     }
+
+    /// The last checkpoints only shorten the next start, so none begins later than this after the signal.
+    private static let stopTime: Duration = .seconds(7)
+    /// The checkpoints get at least this long, however long the earlier steps took.
+    private static let checkpointTimeMin: Duration = .seconds(1)
 
     private func openDisk() throws -> any Disk {
         if options.isEphemeral { return try EphemeralDisk(in: options.dataDirectory) }
@@ -214,30 +223,39 @@ package struct Server {
     /// - Parameter admitOperator: called repeatedly while only `martlet cluster recover` can make the node ready.
     private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
-        var waited = 0
+        let began = ContinuousClock.now
+        var (warnings, checked) = (0, began)
         while let obstacle = node.obstacle() {
+            let checkTime = ContinuousClock.now - checked
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
                 return logger.warning("accepting clients although \(obstacle)")
             }
             if let lost = node.gateway.recovery.lostMajority { try await admitOperator(lost) }
-            try await Task.sleep(for: .milliseconds(5))
-            waited += 1
-            if waited % 1000 == 0 { logger.warning("not accepting clients yet, after \(waited / 200) s: \(obstacle)") }
+            // A check visits every partition, and must leave the processor to the elections.
+            try await Task.sleep(for: min(.seconds(1), max(.milliseconds(5), checkTime * 10)))
+            checked = ContinuousClock.now
+            guard checked - began >= .seconds(5 * (warnings + 1)) else { continue }
+            warnings += 1
+            logger.warning("not accepting clients yet, after \((checked - began).components.seconds) s: \(obstacle)")
         }
     }
 
     /// How long to wait for other nodes to take over this node's leaderships.
     private static let handOverTime: Duration = .seconds(3)
+    /// The longest that the handover continues while it makes progress.
+    private static let handOverTimeMax: Duration = .seconds(6)
 
     /// - Returns: whether there was anything to hand over.
     private func handOver(_ node: Node, cores: EventLoopCores) async -> Bool {
-        let deadline = ContinuousClock.now + Self.handOverTime
-        var hadSome = false
+        let latest = ContinuousClock.now + Self.handOverTimeMax
+        var deadline = ContinuousClock.now + Self.handOverTime
+        var (hadSome, fewest) = (false, Int.max)
         while ContinuousClock.now < deadline {
             var left = 0
             for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
             if left == 0 { return hadSome }
-            hadSome = true
+            if left < fewest { deadline = min(latest, max(deadline, ContinuousClock.now + .seconds(1))) }
+            (hadSome, fewest) = (true, min(fewest, left))
             await pause(.milliseconds(20))
         }
         logger.warning("timed out before all leadership was transferred to other nodes")
