@@ -85,7 +85,9 @@ package struct RecordSearch: Sendable {
             return shown < found.offsets.count ? found.offsets[shown] + (isBackwards ? 1 : 0) : found.edge
         }
         if next != ranges.map({ isBackwards ? $0.offsets.lowerBound : $0.offsets.upperBound }) { page.next = next }
-        (page.searched, page.undecoded, page.undecodedReason) = (effort.tally.searched, effort.tally.undecoded, effort.tally.undecodedReason)
+        (page.searched, page.undecoded, page.undecodedReason) = (
+            effort.tally.searched, effort.tally.undecoded, effort.tally.undecodedReason
+        )
         await effort.decoder.decode(&page.records, bytesMax: shownBytesMax)
         await markTransactions(&page)
         return page

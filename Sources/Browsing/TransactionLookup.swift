@@ -76,7 +76,9 @@ struct TransactionLookup {
         request.topics = [
             .with { topic in
                 topic.topic = place.topic
-                topic.partitions = [.with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, Self.fetchBytes) }]
+                topic.partitions = [
+                    .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, Self.fetchBytes) }
+                ]
             }
         ]
         let response = try await client.send(request, to: .node(leader), newest: Self.fetchVersion)

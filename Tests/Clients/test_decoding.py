@@ -65,10 +65,10 @@ AVRO_FIELDS: dict[str, tuple[object, object, object]] = {
 ORDER = {
     **{"id": -(2**63), "big": 2**64 - 1, "small": -1, "unsigned": 2**32 - 1, "delta": -(2**31), "long_delta": -3, "f32": 2**32 - 1, "f64": 2**64 - 1},
     **{"s32": -5, "s64": -6, "weight": 0.1, "price": "NaN", "is_gift": True, "seal": "/wA=", "note": 'a "b"\n😀', "state": "LOST", "voucher": 0},
-    **{"items": [{"sku": "tea", "count": 0}, {}], "history": ["PAID", 9], "readings": [1.5, -2], "by_name": {"": {}, "x": {"sku": "y"}}, "flags": {"-1": False}},
+    **{"items": [{"sku": "tea", "count": 0}, {}], "history": ["PAID", 9], "readings": [1.5, -2], "by_name": {"": {}, "x": {"sku": "y"}}},
     **{"address": {"city": "Bern", "door": [{"code": "1"}, {}], "unpacked": [1, -1]}, "at": "1969-12-31T23:59:59.250Z", "took": "-0.000001s", "maybe": "0"},
-    **{"extra": {"a": [None, 1.5, {"b": "c"}, []]}, "parent": {"card": "visa"}},
-    "attachments": [{"@type": "type.googleapis.com/shop.orders.Order.Item", "sku": "z"}, {"@type": "type.googleapis.com/google.protobuf.Duration", "value": "3s"}],
+    **{"extra": {"a": [None, 1.5, {"b": "c"}, []]}, "parent": {"card": "visa"}, "flags": {"-1": False}},
+    "attachments": [{"@type": "type.googleapis.com/shop.orders.Order.Item"}, {"@type": "type.googleapis.com/google.protobuf.Duration", "value": "3s"}],
 }
 
 
@@ -307,6 +307,7 @@ def test_the_records_tab_decodes_steps_copies_exports_and_sends_again(shop: Shop
                 page.emulate_media(color_scheme=scheme)
                 page.set_viewport_size({"width": width, "height": 900})
                 assert page.evaluate("document.documentElement.scrollWidth") <= width
+                assert page.get_by_role("group", name="Records").evaluate("list => list.scrollWidth <= list.clientWidth")
                 photograph(page, f"{name}-{scheme}")
 
         def export(kind: str) -> str:

@@ -27,7 +27,9 @@ private let protoText = """
     message M { option (x) = { y: "}" }; repeated sint32 n = 1 [packed = true]; map<int32, M> m = 2; oneof o { string s = 3; E e = 4; }
       google.protobuf.Timestamp t = 5; google.protobuf.Any a = 6; google.protobuf.Value v = 7; M next = 8; enum E { X = 0; Y = -0x1; } }
     """
-private let protoPayload: [UInt8] = [0, 0x0A, 2, 1, 2, 0x08, 4, 0x12, 2, 8, 5, 0x1A, 1, 0x61, 0x20, 0, 0x2A, 2, 8, 1, 0x3A, 2, 0x20, 1, 0x48, 9]
+private let protoPayload: [UInt8] = [
+    0, 0x0A, 2, 1, 2, 0x08, 4, 0x12, 2, 8, 5, 0x1A, 1, 0x61, 0x20, 0, 0x2A, 2, 8, 1, 0x3A, 2, 0x20, 1, 0x48, 9,
+]
 private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}], "c": 18446744073709551617}"#
 
 @Suite struct DecodingTests {

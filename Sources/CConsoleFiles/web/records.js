@@ -87,7 +87,7 @@ function refresh() {
 /** @param {Fields} query */
 function moreFilters(query) {
   hasUsedMore ||= ["key", "header", "field", "keyFormat", "valueFormat"].some((name) => query[name]);
-  return h("details.record-filters", { open: hasUsedMore }, h("summary", {}, "Filter by key, header or JSON field; choose types"),
+  return h("details.record-filters", { open: hasUsedMore }, h("summary", {}, "Filter by key, header or JSON field"),
     h("div.filters", {},
       filter("JSON field", "field", { placeholder: "customer.id=42, or total>100" }),
       filter("Key is", "key", {}),

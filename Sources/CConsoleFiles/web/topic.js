@@ -59,12 +59,12 @@ const partitionsTable = (name, partitions) => table("Partitions", partitions, (r
   { head: "Records/s", isNumber: true, cell: (row) => rate(`${name} ${row.partition}`) },
 ]);
 
-/** @param {TopicPage} page @param {Fields} query */
-function openTab(page, query) {
+/** @param {TopicPage} page @param {Fields} query @param {Welcome} welcome */
+function openTab(page, query, welcome) {
   const { topic, may, partitions, paging, groups, settings } = page;
   if (partitions && paging) return [partitionsTable(topic.name, partitions), pager(paging)];
   if (groups) return groupsTable(groups, "No group consumes this topic or has committed offsets for it.");
-  if (query.tab !== "settings") return recordsTab(page, query);
+  if (query.tab !== "settings") return recordsTab(page, query, welcome);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
 }
 
@@ -75,8 +75,8 @@ export function note({ topic, partitions = [], groups }) {
   if (groups) noteGroups(groups);
 }
 
-/** @param {TopicPage} page @param {Fields} query */
-export function view(page, query) {
+/** @param {TopicPage} page @param {Fields} query @param {Welcome} welcome */
+export function view(page, query, welcome) {
   const { topic, may } = page;
   return [
     heading(named(topic.name), [health(topic), ` ${counted(topic.replicas, "replica")} of each partition`],
@@ -85,6 +85,6 @@ export function view(page, query) {
       may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" })),
     figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
     tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", settings: "Settings" }),
-    h("div.card", { key: query.tab ?? "records" }, openTab(page, query)),
+    h("div.card", { key: query.tab ?? "records" }, openTab(page, query, welcome)),
   ];
 }

@@ -75,7 +75,9 @@ extension OwnKey {
                 "file", nil, allowed: "the path of a file",
                 "The file whose first line is the password for the schema registry. The file may change while the node runs.")
         case .registryCA:
-            About("file", "the system's trusted CAs", allowed: "the path of a PEM file", "The CAs that issue the schema registry's certificate.")
+            About(
+                "file", "the system's trusted CAs", allowed: "the path of a PEM file",
+                "The CAs that issue the schema registry's certificate.")
         case .peers:
             About(
                 "id@host:port,...", "this node alone",

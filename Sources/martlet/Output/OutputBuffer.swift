@@ -6,7 +6,7 @@ struct OutputBuffer {
     private static let bytesMax = 256 << 10
 
     private var bytes = ByteBuffer()
-    private let encoder: JSONEncoder
+    let encoder: JSONEncoder
 
     init() {
         encoder = JSONEncoder()

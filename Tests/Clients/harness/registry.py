@@ -46,7 +46,8 @@ class Registry(http.server.ThreadingHTTPServer):
 
     def find(self, path: list[str]) -> dict[str, Any] | None:
         for entry in self.entries:
-            if path in (["schemas", "ids", str(entry["id"])], ["schemas", "guids", entry["guid"]], ["subjects", entry["subject"], "versions", str(entry["version"])]):
+            version = ["subjects", entry["subject"], "versions", str(entry["version"])]
+            if path in (["schemas", "ids", str(entry["id"])], ["schemas", "guids", entry["guid"]], version):
                 return {**entry, "schema": self.texts.get(entry["schema"], entry["schema"])}
         return None
 

@@ -20,6 +20,7 @@ struct Consume: AsyncParsableCommand {
               martlet consume orders --last 10 --follow --output text
               martlet consume orders --from 42 --partition 0 --max 10 --output json
               martlet consume orders payments --from -1h --until -30m --format '%t %d{iso} %k %v\\n'
+              martlet consume orders --schema-registry http://localhost:8081 --output text
               martlet consume --regex 'orders-.*' --group audit --isolation read_committed
             """)
 
@@ -99,6 +100,8 @@ struct Consume: AsyncParsableCommand {
     @Option(name: [.customShort("D", allowingJoined: true), .long], help: "What to print after each value. Default: a newline.")
     var delimiter: String?
 
+    @OptionGroup(title: "Decoding") var decoding: DecodingOptions
+
     // The spellings of kcat, rpk and kafka-console-consumer.
     @Option(name: [.customShort("t"), .customLong("topic")], help: .private) var namedTopics: [String] = []
     @Option(name: [.customShort("c", allowingJoined: true), .customLong("num"), .customLong("max-messages")], help: .private)
@@ -130,7 +133,7 @@ struct Consume: AsyncParsableCommand {
 
     func run() async throws {
         let (window, choice) = (try window(), try choice())
-        let printer = RecordPrinter(try layout(), max: max ?? count)
+        let printer = RecordPrinter(try layout(), max: max ?? count, decoding: try RecordDecoding(decoding))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
         try await cluster.withClient { client in
@@ -154,6 +157,7 @@ struct Consume: AsyncParsableCommand {
                 return printer.left > 0
             }
         }
+        try printer.decoding.finish()
     }
 
     private func noteOpenTransactions(in places: [TopicPartition], _ client: KafkaClient) async throws {

@@ -24,6 +24,9 @@ struct RecordLine: Encodable {
     var value: String?
     var valueBase64: String?
     var headers: [Header]?
+    /// Why the key or the value could not be decoded.
+    var keyError: String?
+    var valueError: String?
 
     init(_ record: Record, topic: String? = nil, partition: Int32? = nil) {
         self.topic = topic

@@ -10,16 +10,22 @@ struct PrintedRecord {
     /// What stands for the key and the value in text.
     var key: ByteBuffer?
     var value: ByteBuffer?
+    /// The members that decoding adds to the JSON, each after a comma. They are text, because `JSONEncoder` would round large numbers.
+    var addedJSON = ""
+    var keyError: String?
+    var valueError: String?
 
     /// The timestamp in UTC, as in RFC 3339; "-" if the record has none.
     var time: String {
         record.timestamp < 0 ? "-" : LogTime.text(seconds: Int(record.timestamp / 1000), milliseconds: Int(record.timestamp % 1000))
     }
 
-    var json: RecordLine {
+    func json(_ encoder: JSONEncoder) throws -> String {
         let fields = Record(
             offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value, headers: record.headers)
-        return RecordLine(fields, topic: record.partition.topic, partition: record.partition.partition)
+        var line = RecordLine(fields, topic: record.partition.topic, partition: record.partition.partition)
+        (line.keyError, line.valueError) = (keyError, valueError)
+        return String(decoding: try encoder.encode(line).dropLast(), as: UTF8.self) + addedJSON + "}"
     }
 
     /// All fields, separated by tabs. Control characters are escaped, and bytes that are not UTF-8 are shown in hexadecimal.
@@ -45,12 +51,14 @@ final class RecordPrinter {
 
     /// How many more records may be printed.
     private(set) var left: Int
+    private(set) var decoding: RecordDecoding
     private let layout: Layout
     /// A terminal would obey the control characters in a record. A pipe or a file gets the bytes unchanged.
     private let isTerminal = isatty(STDOUT_FILENO) == 1
 
-    init(_ layout: Layout, max: Int?) {
+    init(_ layout: Layout, max: Int?, decoding: RecordDecoding) {
         self.layout = layout
+        self.decoding = decoding
         left = max ?? .max
     }
 
@@ -63,8 +71,8 @@ final class RecordPrinter {
             switch layout {
             case .template(let template): template.write(printed, to: &output, escaping: isTerminal)
             case .text: output.line(printed.text)
-            case .json where isTerminal: try Console.json(printed.json)
-            case .json: try output.json(printed.json)
+            case .json where isTerminal: output.line(try printed.json(output.encoder).plain())
+            case .json: output.line(try printed.json(output.encoder))
             }
             left -= 1
         }
@@ -72,6 +80,8 @@ final class RecordPrinter {
 
     /// Decides what stands for the key and the value.
     private func prepare(_ record: ConsumerRecord) async throws -> PrintedRecord {
-        PrintedRecord(record: record, key: record.key, value: record.value)
+        var printed = PrintedRecord(record: record, key: record.key, value: record.value)
+        try await decoding.decode(&printed)
+        return printed
     }
 }
