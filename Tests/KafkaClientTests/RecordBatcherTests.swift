@@ -34,6 +34,15 @@ import Testing
         #expect(records.allSatisfy { $0.headers == [RecordHeader("h", "v")] })
     }
 
+    @Test func linesWithoutAKeyDoNotAlwaysStartInOnePartition() throws {
+        var first: Set<Int32> = []
+        for _ in 0..<40 {
+            var batcher = RecordBatcher(partitions: 8, partition: nil, codec: .none, headers: [], key: nil, keySeparator: nil)
+            first.formUnion(try batcher.batches(of: lines(["v"]), at: 0).map(\.partition))
+        }
+        #expect(first.count > 1)
+    }
+
     @Test func manyLinesBecomeBatchesThatAServerTakes() throws {
         var batcher = RecordBatcher(partitions: 3, partition: 2, codec: .none, headers: [], key: nil, keySeparator: nil)
         let batches = try batcher.batches(of: lines((0..<5000).map { "\($0) " + String(repeating: "x", count: 995) }), at: 0)

@@ -18,8 +18,8 @@ public struct RecordBatcher {
     private let headers: [RecordHeader]
     private let key: String?
     private let keySeparator: String?
-    /// Selects the partition for the next records without a key, round-robin.
-    private var turn = 0
+    /// Selects the partition for the next records without a key, round-robin. A random start keeps short runs from all using partition 0.
+    private var turn = Int.random(in: 0..<1_000_000)
 
     /// - Parameters:
     ///   - partition: the partition for all records; nil to partition by key.
