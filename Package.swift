@@ -155,7 +155,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -192,7 +192,7 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "GroupAssignment", "TransportSecurity", "KafkaClient", "NodeConfig", bytes, nioPosix,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
