@@ -1,4 +1,4 @@
-/// A condition on a field of a JSON document, such as `customer.id=42`, `total>=100` or just `coupon`, which requires that the field exists.
+/// A condition on a field of a JSON document, such as `customer.id=42`, `total>=100` or `coupon` for a field that must exist.
 ///
 /// A path continues into every item of an array, unless it names an index: `items.sku`, `items[0].sku`. One matching item is enough.
 package struct FieldCondition: Sendable {
