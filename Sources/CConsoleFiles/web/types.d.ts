@@ -43,12 +43,12 @@ interface TopicPartition extends Replicas { partition: number; start?: number; e
 interface TopicPage {
   topic: TopicRow; may: string[]; partitions?: TopicPartition[]; paging?: Paging; settings?: Setting[]; groups?: GroupsPage; records?: RecordsPage;
 }
-interface Bytes { size: number; base64: string }
+interface Bytes { size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string }; problem?: string }
 interface FoundRecord {
   partition: number; offset: number; timestamp: number; key?: Bytes; value?: Bytes;
-  headers: { name: Bytes; value?: Bytes }[]; headerCount: number; isTransactional: boolean;
+  headers: { name: Bytes; value?: Bytes }[]; headerCount: number; transaction?: "committed" | "aborted" | "open" | "unknown";
 }
-interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number }
+interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: number; undecoded: number; undecodedReason?: string; notes: string[] }
 
 /** `lagIsEstimate`: it counts partitions without a commit from their start. `ageIsPartial`: an older unread record may exist. */
 interface Lag { lag?: number; lagIsEstimate?: boolean; ageMs?: number; ageIsPartial?: boolean }
