@@ -279,7 +279,7 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
-                "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes, logging,
+                "Browsing", "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes, logging,
             ]),
         tests(
             "SimulatorTests",

@@ -32,6 +32,8 @@ struct Martlet: AsyncParsableCommand {
         do {
             var command = try await asyncParseAsRoot(try CommandWords.arranged(Array(CommandLine.arguments.dropFirst()), for: self))
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
+        } catch let failure as Console.Failure {
+            failure.endProgram()
         } catch let error as CommandWords.Unknown {
             Console.note("Error: \(error)")
             exit(withError: ExitCode.validationFailure)

@@ -18,12 +18,15 @@ from confluent_kafka import TopicPartition
 from adapters import offsets
 from adapters.confluent import Confluent
 from harness.node import DEADLINE, Node, binary
+from harness.ports import free_port
+from harness.proxy import Proxy
 from harness.records import Record, fresh
 from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps(seconds=30)
 
 MINUTE = 60_000
+PRODUCE = 0
 
 
 class Shell:
@@ -231,6 +234,35 @@ def test_a_group_commits_exactly_what_was_printed_and_is_left_on_a_signal(shell:
     assert shell.client.admin().describe_consumer_groups([group])[group].result(DEADLINE).members == []
     with contextlib.closing(shell.client.consumer(**{"group.id": group})) as consumer:
         assert [place.offset for place in consumer.committed([TopicPartition(topic, 0), TopicPartition(topic, 1)], DEADLINE)] == [3, 3]
+
+
+def test_a_closed_pipe_commits_nothing_and_the_group_is_left(shell: Shell) -> None:
+    topic, group = shell.topic(texts(0, 1)), fresh("group")
+    reading, writing = os.pipe()
+    os.close(reading)
+    with os.fdopen(writing, "wb") as pipe:
+        done = subprocess.run(shell.command("consume", topic, "-g", group), stdout=pipe, stderr=subprocess.PIPE, timeout=2 * DEADLINE)
+    assert done.returncode == -signal.SIGPIPE, done.stderr
+    assert shell.client.admin().describe_consumer_groups([group])[group].result(DEADLINE).members == []
+    assert shell.values(topic, "-g", group) == ["0", "1"]
+
+
+def test_a_batch_above_the_limit_of_the_library_is_read(shell: Shell) -> None:
+    topic, size = shell.topic(), 129 << 20
+    shell.out("produce", topic, "-z", "zstd", "--file", "-", data=bytes(size))
+    assert shell.values(topic, "-f", "%V") == [str(size)]
+
+
+def test_a_retry_after_a_lost_response_writes_nothing_twice(new_node: Callable[..., Node]) -> None:
+    front = free_port()
+    node = new_node({"advertised": f"127.0.0.1:{front}"})
+    with Proxy(front, node.port) as proxy:
+        shell = Shell(node)
+        proxy.responses_to_lose.add(PRODUCE)
+        receipts = shell.out("produce", "once", "-p", "0", "--file", "/dev/null", "--file", "-", "--output", "json", data=b"second")
+        assert not proxy.responses_to_lose
+        assert [json.loads(line)["offset"] for line in receipts.splitlines()] == [0, 1]
+        assert shell.out("consume", "once") == b"\nsecond\n"
 
 
 def test_a_mistyped_topic_or_partition_is_not_retried(new_node: Callable[..., Node]) -> None:

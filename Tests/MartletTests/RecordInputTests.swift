@@ -1,3 +1,4 @@
+import Browsing
 import ClusterTools
 import KafkaClient
 import NIOCore

@@ -22,6 +22,8 @@ public struct ConsumerOptions: Sendable {
     public var metadataAgeMax: Duration = .seconds(30)
     /// In order of preference. All members of a group must have one assignor in common.
     public var assignors: [PartitionAssignor] = [.range, .roundRobin]
+    /// The maximum size of a decompressed batch in bytes. A larger batch is an error.
+    package var batchBytesMax = 128 << 20
 
     public init() {}
 

@@ -44,7 +44,7 @@ extension KafkaConsumer {
                 guard let answer = try answers.get()[partition] else { continue }
                 try KafkaClient.check(answer.errorCode, "offset \(offset) of \(partition)", nil)
                 let aborted = options.readsCommitted ? answer.abortedTransactions ?? [] : []
-                try readers[partition]?.read(answer.records?.buffer ?? ByteBuffer(), aborted: aborted)
+                try readers[partition]?.read(answer.records?.buffer ?? ByteBuffer(), aborted: aborted, batchBytesMax: options.batchBytesMax)
             } catch {
                 hasFailed = true
                 note(error, of: partition)

@@ -5,8 +5,6 @@ import NIOCore
 
 /// A consumer's position in one partition, and the records that it has fetched but not yet returned.
 struct PartitionReader {
-    /// The maximum size of a decompressed batch in bytes. A larger batch is an error.
-    private static let batchBytesMax = 128 << 20
     /// Once this many bytes of records are buffered, the rest of the response is dropped and fetched again later.
     private static let readyBytesMax = 16 << 20
 
@@ -33,7 +31,7 @@ struct PartitionReader {
     /// Buffers the records of a fetch from ``fetchOffset``. Skips transaction markers and the records of aborted transactions.
     ///
     /// - Throws: if a batch is corrupt. ``fetchOffset`` does not advance past that batch.
-    mutating func read(_ bytes: ByteBuffer, aborted: [FetchResponse.AbortedTransaction]) throws(KafkaClientError) {
+    mutating func read(_ bytes: ByteBuffer, aborted: [FetchResponse.AbortedTransaction], batchBytesMax: Int) throws(KafkaClientError) {
         var coming = aborted.sorted { $0.firstOffset < $1.firstOffset }[...]
         var aborting: Set<Int64> = []
         var readyBytes = 0
@@ -46,7 +44,7 @@ struct PartitionReader {
                     // Compaction may leave a control batch without its record.
                     if header.recordCount > 0, case .abort = try batch.controlMarker() { aborting.remove(header.producerID) }
                 } else if !(header.isTransactional && aborting.contains(header.producerID)) {
-                    for record in try batch.records(limit: Self.batchBytesMax) where record.offset >= fetchOffset {
+                    for record in try batch.records(limit: batchBytesMax) where record.offset >= fetchOffset {
                         readyBytes += recordBytes(key: record.key, value: record.value, headers: record.headers)
                         ready.append(
                             ConsumerRecord(

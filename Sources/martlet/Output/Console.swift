@@ -4,6 +4,21 @@ import Foundation
 
 /// Standard output.
 enum Console {
+    /// Standard output cannot be written.
+    struct Failure: Error {
+        var cause: any Error
+
+        /// If the reader has closed the pipe (`| head`), the program ends by SIGPIPE, as other tools do.
+        func endProgram() -> Never {
+            if ErrorText.systemCode(of: cause) == EPIPE {
+                signal(SIGPIPE, SIG_DFL)
+                raise(SIGPIPE)
+            }
+            Console.note("standard output cannot be written: \(ErrorText.cause(of: cause))")
+            exit(1)
+        }
+    }
+
     private static let layout = "\n\t"
 
     static func line(_ text: String) { write(Data((text.plain(keeping: layout) + "\n").utf8)) }
@@ -21,17 +36,16 @@ enum Console {
         line(String(decoding: try encoder.encode(value), as: UTF8.self))
     }
 
-    /// Writes all bytes. If the reader has closed the pipe (`| head`), the program ends by SIGPIPE, as other tools do.
-    static func write(_ bytes: Data) {
+    /// Writes all bytes, or ends the program.
+    static func write(_ bytes: Data) { failure(writing: bytes)?.endProgram() }
+
+    /// Writes all bytes, for a command that must clean up before it ends. Nil if that succeeds.
+    static func failure(writing bytes: Data) -> Failure? {
         do {
             try FileHandle.standardOutput.write(contentsOf: bytes)
+            return nil
         } catch {
-            if ErrorText.systemCode(of: error) == EPIPE {
-                signal(SIGPIPE, SIG_DFL)
-                raise(SIGPIPE)
-            }
-            note("standard output cannot be written: \(ErrorText.cause(of: error))")
-            exit(1)
+            return Failure(cause: error)
         }
     }
 

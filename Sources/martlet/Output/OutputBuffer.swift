@@ -7,8 +7,12 @@ struct OutputBuffer {
 
     private var bytes = ByteBuffer()
     let encoder: JSONEncoder
+    private let endsOnFailure: Bool
+    private var failure: Console.Failure?
 
-    init() {
+    /// - Parameter endsOnFailure: whether a failed write ends the program at once. Otherwise the rest is dropped, and ``finish()`` throws.
+    init(endsOnFailure: Bool = true) {
+        self.endsOnFailure = endsOnFailure
         encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     }
@@ -39,8 +43,14 @@ struct OutputBuffer {
 
     mutating func flush() {
         guard bytes.readableBytes > 0 else { return }
-        Console.write(Data(bytes.readableBytesView))
+        failure = failure ?? Console.failure(writing: Data(bytes.readableBytesView))
+        if endsOnFailure { failure?.endProgram() }
         bytes.clear()
+    }
+
+    mutating func finish() throws(Console.Failure) {
+        flush()
+        if let failure { throw failure }
     }
 
     private mutating func endLine() {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import Environment
 import KafkaClient
 
 struct Consume: AsyncParsableCommand {
@@ -140,6 +141,8 @@ struct Consume: AsyncParsableCommand {
             var options = ConsumerOptions()
             (options.readsCommitted, options.retryTimeout) = (isolation == .committed || readCommitted, client.options.retryTimeout)
             (options.recordsMax, options.fetchBytesMax, options.partitionBytesMax) = (.max, 8 << 20, 8 << 20)
+            // As much as a node accepts by default.
+            options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             let places = try await choice.places(client)
             let watch = follows ? NewPartitionWatch(choice, known: places) : nil
             if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, client) }
@@ -182,6 +185,7 @@ struct Consume: AsyncParsableCommand {
         }
         if output == .json || kcatJSON || format == "json" { return .json }
         if output == .text { return .text }
+        if format == nil, !separates { return .values }
         return .template(try format.map { try RecordTemplate($0) } ?? RecordTemplate(keySeparator: keySeparator, delimiter: delimiter))
     }
 }

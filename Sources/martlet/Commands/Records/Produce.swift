@@ -1,4 +1,5 @@
 import ArgumentParser
+package import Browsing
 import ClusterTools
 import Environment
 import KafkaClient
@@ -10,9 +11,10 @@ struct Produce: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Produce records from the given values, from files, or from the lines of standard input.",
         discussion: """
-            Every record is acknowledged before the command exits, unless you give --acks 0. A record that is retried after a lost \
-            response may be written twice. The key selects the partition as in Kafka's own clients. Lines without a key that are \
-            read together go to one partition, which is chosen at random, and the next lines go to the next partition.
+            Every record is acknowledged before the command exits, unless you give --acks 0. With --acks all, the producer is \
+            idempotent: a retry does not write a record twice. The key selects the partition as in Kafka's own clients. Lines \
+            without a key that are read together go to one partition, which is chosen at random, and the next lines go to the next \
+            partition.
 
             Separators may contain the escapes \\t, \\n, \\r, \\0, \\\\ and \\xNN.
 
@@ -122,6 +124,10 @@ struct Produce: AsyncParsableCommand {
             do {
                 if let target { try await sender.prepare(target, partition: partition) }
                 if input == .json { try await sendJSON(common, sender) } else { try await sendValues(common, sender) }
+            } catch let missing as LineRecords.MissingSeparator {
+                throw KafkaClientError.invalid(
+                    "no line has the key separator '\((keySeparator ?? "").plain())', so nothing was sent; "
+                        + "the first of \(missing.lineCount) is '\(missing.firstLine.plain())'")
             } catch {
                 for line in sender.summary(includingEmpty: false) { Console.note("\(line) before the error") }
                 throw error
@@ -163,7 +169,8 @@ struct Produce: AsyncParsableCommand {
 
     private func sendValues(_ common: ProducerRecord, _ sender: RecordSender) async throws {
         if tombstone, key != nil { return try await sender.send([common], to: common.topic) }
-        var maker = LineRecords(common, keySeparator: keySeparator, linesAreKeys: tombstone, emptyIsNull: emptyAsNull)
+        let separator = keySeparator.map { EscapedBytes.read($0.utf8) }
+        var maker = LineRecords(common, keySeparator: separator, linesAreKeys: tombstone, emptyIsNull: emptyAsNull)
         if !files.isEmpty {
             for file in files { try await sender.send(try maker.take([try InputStreamFile.contents(of: file)]), to: common.topic) }
         } else if !values.isEmpty {
@@ -191,4 +198,8 @@ struct Produce: AsyncParsableCommand {
             for (topic, records) in topics { try await sender.send(records, to: topic) }
         }
     }
+}
+
+extension LineSplitter.Encoding: ExpressibleByArgument {
+    package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import KafkaClient
 import NodeServer
 import Synchronization
@@ -12,7 +13,7 @@ final class GroupReader: Sendable {
 
     init(_ client: KafkaClient, group: String, options: ConsumerOptions) {
         var options = options
-        // A closed pipe ends the process before it can leave the group, and the next run waits for the session to expire.
+        // If the process is killed, the next run waits for the session to expire.
         options.sessionTimeout = .seconds(10)
         self.client = client
         self.group = group
@@ -21,6 +22,8 @@ final class GroupReader: Sendable {
 
     /// - Parameter watch: if present, reading continues past the current ends, and includes new topics.
     func read(_ places: [TopicPartition], following watch: NewPartitionWatch?, into printer: RecordPrinter) async throws {
+        // A closed pipe must not end the process before it has left the group.
+        signal(SIGPIPE, SIG_IGN)
         let signals = Task {
             await Signals.termination {}
             if !Task.isCancelled { isInterrupted.store(true, ordering: .relaxed) }
@@ -38,10 +41,12 @@ final class GroupReader: Sendable {
                 try await printer.print(polled)
                 var offsets = await consumer.positions
                 for record in unprinted.reversed() { offsets[record.partition] = record.offset }
-                isDone = printer.left == 0 || ends.map { ends in offsets.allSatisfy { $0.value >= ends[$0.key] ?? 0 } } ?? false
+                // A partition has no position for a moment after its offset was out of range.
+                let assigned = await consumer.assignment
+                isDone = printer.left == 0 || ends.map { ends in assigned.allSatisfy { offsets[$0] ?? -1 >= ends[$0] ?? 0 } } ?? false
                 if offsets != committed, try await commit(offsets, consumer, isLast: isDone) { committed = offsets }
-                if isDone, offsets.count < places.count {
-                    Console.note("\(places.count - offsets.count) of \(places.count) partitions belong to other members of group \(group)")
+                if isDone, assigned.count < places.count {
+                    Console.note("\(places.count - assigned.count) of \(places.count) partitions belong to other members of group \(group)")
                 }
                 let new = Set(try await watch?.newPartitions(client).map(\.topic) ?? []).subtracting(topics)
                 if new.isEmpty { continue }

@@ -1,5 +1,5 @@
+import Browsing
 import KafkaClient
-import NIOCore
 
 /// Reads ranges of offsets, without a group.
 final class RangeReader {
@@ -90,7 +90,7 @@ final class RangeReader {
             }
             keep(polled, in: &gathered, follows: follows)
             count += polled.count
-            if count < Self.roundMax.records { bytes += polled.reduce(0) { $0 + ($1.value?.readableBytes ?? 0) } }
+            bytes += polled[...].valueBytes
             positions.merge(await consumer.positions) { $1 }
             for place in unfinished {
                 guard let range = ranges[place], let position = positions[place], position >= range.end else { continue }
@@ -103,16 +103,13 @@ final class RangeReader {
 
     /// Adds the records that are within their ranges. A poll returns the records of each partition together.
     private func keep(_ polled: [ConsumerRecord], in gathered: inout [TopicPartition: [ConsumerRecord]], follows: Bool) {
-        var next = 0
-        while next < polled.count {
-            let place = polled[next].partition
-            var first = next
-            while next < polled.count, polled[next].partition == place { next += 1 }
+        var rest = polled[...]
+        while let place = rest.first?.partition {
+            let run = rest.firstRun
+            rest.removeFirst(run.count)
             guard let range = ranges[place] else { continue }
-            var end = next
-            while first < end, polled[first].offset < range.start { first += 1 }
-            while !follows, first < end, polled[end - 1].offset >= range.end { end -= 1 }
-            if first < end { gathered[place, default: []] += polled[first..<end] }
+            let wanted = run.between(range.start, follows ? .max : range.end)
+            if !wanted.isEmpty { gathered[place, default: []] += wanted }
         }
     }
 }

@@ -55,6 +55,8 @@ struct RecordDecoding {
         (keyFormat, valueFormat) = (options.keyFormat ?? standard, options.valueFormat ?? standard)
     }
 
+    var isOff: Bool { keyFormat == .raw && valueFormat == .raw }
+
     /// - Throws: if the registry fails. Printing hex instead would let a group commit records that nobody has read.
     mutating func decode(_ printed: inout PrintedRecord) async throws {
         if keyFormat != .raw { try await decode(&printed, isKey: true) }

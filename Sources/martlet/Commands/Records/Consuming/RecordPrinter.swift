@@ -1,3 +1,4 @@
+import Browsing
 import ClusterTools
 import Foundation
 import KafkaClient
@@ -44,6 +45,8 @@ struct PrintedRecord {
 /// Writes records to standard output, up to a count.
 final class RecordPrinter {
     enum Layout {
+        /// Each value on a line.
+        case values
         case template(RecordTemplate)
         case text
         case json
@@ -53,6 +56,7 @@ final class RecordPrinter {
     private(set) var left: Int
     private(set) var decoding: RecordDecoding
     private let layout: Layout
+    private let valueTemplate = RecordTemplate(keySeparator: nil, delimiter: nil)
     /// A terminal would obey the control characters in a record. A pipe or a file gets the bytes unchanged.
     private let isTerminal = isatty(STDOUT_FILENO) == 1
 
@@ -62,19 +66,33 @@ final class RecordPrinter {
         left = max ?? .max
     }
 
-    /// Prints the first ``left`` records. They have been written when this returns or throws.
+    /// Prints the first ``left`` records. They have been written when this returns.
+    ///
+    /// - Throws: ``Console/Failure`` if standard output cannot be written. After any other error, the records before it have been written.
     func print(_ records: [ConsumerRecord]) async throws {
-        var output = OutputBuffer()
-        defer { output.flush() }
-        for record in records.prefix(left) {
-            let printed = try await prepare(record)
-            switch layout {
-            case .template(let template): template.write(printed, to: &output, escaping: isTerminal)
-            case .text: output.line(printed.text)
-            case .json where isTerminal: output.line(try printed.json(output.encoder).plain())
-            case .json: output.line(try printed.json(output.encoder))
+        let records = records.prefix(left)
+        var output = OutputBuffer(endsOnFailure: false)
+        do {
+            if case .values = layout, decoding.isOff, !isTerminal {
+                output.append(records.valueLines)
+            } else {
+                for record in records { try write(try await prepare(record), to: &output) }
             }
-            left -= 1
+        } catch {
+            try output.finish()
+            throw error
+        }
+        try output.finish()
+        left -= records.count
+    }
+
+    private func write(_ printed: PrintedRecord, to output: inout OutputBuffer) throws {
+        switch layout {
+        case .values: valueTemplate.write(printed, to: &output, escaping: isTerminal)
+        case .template(let template): template.write(printed, to: &output, escaping: isTerminal)
+        case .text: output.line(printed.text)
+        case .json where isTerminal: output.line(try printed.json(output.encoder).plain())
+        case .json: output.line(try printed.json(output.encoder))
         }
     }
 

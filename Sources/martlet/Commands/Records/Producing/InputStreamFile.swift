@@ -1,11 +1,10 @@
+import Browsing
 import Glibc
 import KafkaClient
 import NIOCore
 
 /// A file or a pipe that `produce` reads.
 struct InputStreamFile {
-    /// The limit for one line or file, far above what a server accepts. The command fails when it is reached.
-    static let recordBytesMax = 256 << 20
     static let standardInput = InputStreamFile(descriptor: STDIN_FILENO, name: "standard input")
 
     private static let readBytes = 256 << 10
@@ -25,8 +24,8 @@ struct InputStreamFile {
         defer { if path != "-" { close(file.descriptor) } }
         var contents = ByteBuffer()
         while contents.writeBytes(try file.read()) > 0 {
-            guard contents.readableBytes <= recordBytesMax else {
-                throw KafkaClientError.invalid("\(file.name) is too large for a record: it has more than \(recordBytesMax) bytes")
+            guard contents.readableBytes <= LineSplitter.recordBytesMax else {
+                throw KafkaClientError.invalid("\(file.name) is too large for a record: it has more than \(LineSplitter.recordBytesMax) bytes")
             }
         }
         return contents

@@ -3,17 +3,14 @@ import Environment
 import KafkaClient
 import KafkaProtocol
 import KafkaRecords
-import NIOCore
 import Platform
 
-/// Sends the records of `produce`, in order within each partition. Unlike `KafkaProducer`, it supports every value of acks.
+/// Sends the records of `produce`, in order within each partition.
 final class RecordSender {
     private struct Target {
         var partitionCount: Int32
         /// The partition for the next records without a key.
         var turn: Int32
-        /// The size of a batch before compression. A larger record gets a batch of its own.
-        var batchBytesMax = 900_000
         var sent = 0
     }
 
@@ -25,16 +22,15 @@ final class RecordSender {
     }
 
     private let client: KafkaClient
-    private var batchOptions = RecordBatchBuilder.Options()
-    private let acks: Acks
+    private let writer: BatchWriter
     private let printsOffsets: Bool
     private var targets: [String: Target] = [:]
+    private var hasNotedRefusal = false
 
     init(_ client: KafkaClient, codec: CompressionCodec, acks: Acks, printsOffsets: Bool) {
         self.client = client
-        self.acks = acks
         self.printsOffsets = printsOffsets
-        batchOptions.codec = codec
+        writer = BatchWriter(client, codec: codec, acks: acks.number)
     }
 
     /// How many records each topic has accepted.
@@ -57,54 +53,29 @@ final class RecordSender {
         if records.isEmpty { return }
         let target = try await target(topic)
         targets[topic]?.turn = (target.turn + 1) % target.partitionCount
-        let byPartition = Dictionary(grouping: records) { record in
-            record.partition ?? record.key?.withUnsafeReadableBytes { Partitioner.partition(of: $0, count: target.partitionCount) }
-                ?? target.turn
-        }
+        let byPartition = BatchWriter.byPartition(records, count: target.partitionCount, keyless: target.turn)
         let now = MachineClock().wallTime.milliseconds
         for (partition, records) in byPartition.sorted(by: { $0.key < $1.key }) {
-            var next = 0
-            while next < records.count {
-                next += try await sendBatch(of: records, from: next, to: TopicPartition(topic, partition), at: now)
+            let place = TopicPartition(topic, partition)
+            var rest = records[...]
+            while !rest.isEmpty {
+                let (count, baseOffset) = try await writer.write(rest, to: place, at: now)
+                rest.removeFirst(count)
+                targets[topic]?.sent += count
+                if printsOffsets { try printReceipts(count, from: baseOffset, in: place) }
             }
         }
+        guard let refusal = writer.idempotenceRefusal, !hasNotedRefusal else { return }
+        Console.note("the producer is not idempotent, so a retry can write a record twice: \(refusal)")
+        hasNotedRefusal = true
     }
 
-    /// - Returns: how many records were sent; 0 if the batch was too large for the topic, and the next will be smaller.
-    private func sendBatch(of records: [ProducerRecord], from first: Int, to place: TopicPartition, at now: Int64) async throws -> Int {
-        let bytesMax = try await target(place.topic).batchBytesMax
-        var builder = RecordBatchBuilder(batchOptions)
-        var count = 0
-        while first + count < records.count {
-            let record = records[first + count]
-            let bytes = (record.key?.readableBytes ?? 0) + (record.value?.readableBytes ?? 0)
-            if count > 0, builder.uncompressedByteCount + bytes > bytesMax { break }
-            try builder.append(key: record.key, value: record.value, timestamp: record.timestamp ?? now, headers: record.headers)
-            count += 1
-        }
-        let batch = try builder.finish()
-        let produced: ProducedAt
-        do {
-            produced = try await client.produce(batch, to: place.topic, partition: place.partition, acks: acks.number)
-        } catch {
-            guard error.code == .messageTooLarge else { throw error }
-            guard count > 1 else {
-                throw KafkaClientError.refused(
-                    .messageTooLarge, about: "a record for \(place)",
-                    detail: "its batch has \(batch.readableBytes) bytes, more than the topic's max.message.bytes")
-            }
-            targets[place.topic]?.batchBytesMax = min(bytesMax, builder.uncompressedByteCount) / 2
-            return 0
-        }
-        targets[place.topic]?.sent += count
-        guard printsOffsets else { return count }
+    private func printReceipts(_ count: Int, from baseOffset: Int64, in place: TopicPartition) throws {
         var output = OutputBuffer()
         defer { output.flush() }
         for index in 0..<Int64(count) {
-            let offset = produced.baseOffset < 0 ? nil : produced.baseOffset + index
-            try output.json(Receipt(topic: place.topic, partition: place.partition, offset: offset))
+            try output.json(Receipt(topic: place.topic, partition: place.partition, offset: baseOffset < 0 ? nil : baseOffset + index))
         }
-        return count
     }
 
     private func target(_ topic: String) async throws -> Target {

@@ -1,14 +1,20 @@
-import ClusterTools
-import KafkaClient
-import NIOCore
+package import KafkaClient
+package import NIOCore
 
 /// Turns lines into records. With a key separator, it holds the lines back until one has it, so that a wrong separator sends nothing.
-struct LineRecords {
+package struct LineRecords {
+    /// No line has the key separator.
+    package struct MissingSeparator: Error {
+        package var lineCount: Int
+        /// The start of the first line.
+        package var firstLine: String
+    }
+
     /// The command fails if the input has no separator within so many bytes.
     private static let heldBytesMax = 4 << 20
 
     private let common: ProducerRecord
-    private let separator: (written: String, bytes: [UInt8])?
+    private let separator: [UInt8]?
     private let linesAreKeys: Bool
     private let emptyIsNull: Bool
     private var held: [ProducerRecord] = []
@@ -20,17 +26,17 @@ struct LineRecords {
     /// - Parameters:
     ///   - common: what all records share.
     ///   - linesAreKeys: whether each line is the key of a tombstone.
-    init(_ common: ProducerRecord, keySeparator: String?, linesAreKeys: Bool, emptyIsNull: Bool) {
+    package init(_ common: ProducerRecord, keySeparator: [UInt8]?, linesAreKeys: Bool, emptyIsNull: Bool) {
         self.common = common
-        separator = keySeparator.map { ($0, EscapedBytes.read($0.utf8)) }
+        separator = keySeparator
         self.linesAreKeys = linesAreKeys
         self.emptyIsNull = emptyIsNull
     }
 
-    var isHoldingBack: Bool { !held.isEmpty }
+    package var isHoldingBack: Bool { !held.isEmpty }
 
     /// Returns the records that may be sent now.
-    mutating func take(_ lines: [ByteBuffer]) throws -> [ProducerRecord] {
+    package mutating func take(_ lines: [ByteBuffer]) throws -> [ProducerRecord] {
         for line in lines {
             lineCount += 1
             var record = common
@@ -38,7 +44,7 @@ struct LineRecords {
                 if line.readableBytes == 0 { continue }
                 record.key = line
             } else if let separator {
-                (record.key, record.value) = split(line, at: separator.bytes)
+                (record.key, record.value) = split(line, at: separator)
             } else {
                 record.value = line
             }
@@ -59,16 +65,14 @@ struct LineRecords {
     ///
     /// - Returns: a note about lines without a separator, if there were any.
     /// - Throws: if no line had the separator.
-    func finish() throws -> String? {
+    package func finish() throws -> String? {
         if isHoldingBack { throw missingSeparator }
         return firstKeylessLine.map { "no key separator in \(keylessCount) of \(lineCount) lines, first in line \($0): sent without a key" }
     }
 
-    private var missingSeparator: KafkaClientError {
+    private var missingSeparator: MissingSeparator {
         let first = held.first?.value.map { String(decoding: $0.readableBytesView.prefix(80), as: UTF8.self) } ?? ""
-        return .invalid(
-            "no line has the key separator '\((separator?.written ?? "").plain())', so nothing was sent; "
-                + "the first of \(lineCount) is '\(first.plain())'")
+        return MissingSeparator(lineCount: lineCount, firstLine: first)
     }
 
     private mutating func split(_ line: ByteBuffer, at separator: [UInt8]) -> (key: ByteBuffer?, value: ByteBuffer) {

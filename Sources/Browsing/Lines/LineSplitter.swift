@@ -1,20 +1,20 @@
-import ArgumentParser
 import Glibc
 import KafkaClient
-import NIOCore
+package import NIOCore
 
 /// Splits input into lines as it arrives, whichever editor or shell saved it. Bytes that are not UTF-8 pass unchanged.
-struct LineSplitter {
-    enum Encoding: String, ExpressibleByArgument, CaseIterable {
+package struct LineSplitter {
+    package enum Encoding: String, CaseIterable, Sendable {
         case auto
         case utf8 = "utf-8"
         case utf16LittleEndian = "utf-16le"
         case utf16BigEndian = "utf-16be"
         /// Byte-order marks and carriage returns are data.
         case binary
-
-        init?(argument: String) { self.init(rawValue: argument.lowercased()) }
     }
+
+    /// The limit for one record, far above what a server accepts. A longer line is an error.
+    package static let recordBytesMax = 256 << 20
 
     private static let (newline, carriageReturn) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"))
 
@@ -26,7 +26,7 @@ struct LineSplitter {
     private var text = ByteBuffer()
 
     /// - Parameter delimiter: not empty; nil for a newline.
-    init(encoding: Encoding, delimiter: [UInt8]?) {
+    package init(encoding: Encoding, delimiter: [UInt8]?) {
         self.encoding = encoding
         self.delimiter = delimiter ?? [Self.newline]
     }
@@ -34,7 +34,7 @@ struct LineSplitter {
     /// Returns the lines that these bytes complete, without their delimiters.
     ///
     /// - Parameter bytes: empty at the end of the input. The last line needs no delimiter.
-    mutating func take(_ bytes: [UInt8]) throws -> [ByteBuffer] {
+    package mutating func take(_ bytes: [UInt8]) throws -> [ByteBuffer] {
         let isLast = bytes.isEmpty
         undecoded += bytes
         if encoding == .auto {
@@ -59,8 +59,8 @@ struct LineSplitter {
         let lines = ranges.compactMap { text.getSlice(at: text.readerIndex + $0.lowerBound, length: $0.upperBound - $0.lowerBound) }
         text.moveReaderIndex(forwardBy: start)
         text.discardReadBytes()
-        guard text.readableBytes <= InputStreamFile.recordBytesMax else {
-            throw KafkaClientError.invalid("a line of the input has more than \(InputStreamFile.recordBytesMax) bytes")
+        guard text.readableBytes <= Self.recordBytesMax else {
+            throw KafkaClientError.invalid("a line of the input has more than \(Self.recordBytesMax) bytes")
         }
         return lines
     }
@@ -116,7 +116,7 @@ struct LineSplitter {
 }
 
 extension UnsafeRawBufferPointer {
-    /// Where `needle`, which is not empty, first occurs at or after `start`. The generic searches are too slow in this unoptimised module.
+    /// Where `needle`, which is not empty, first occurs at or after `start`.
     func position(of needle: [UInt8], from start: Int) -> Int? {
         guard let base = baseAddress else { return nil }
         var next = start
