@@ -193,11 +193,12 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
+                "Authentication", "Authorization", "Quotas",
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
             [
-                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas", "ClusterHealth",
                 "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
                 "ClusterTools", bytes, logging,
             ], flags: settingsUnoptimised),

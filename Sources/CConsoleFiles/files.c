@@ -7,6 +7,7 @@
 // The build system does not track .incbin files. It does track what __has_include finds, and so recompiles this when a file changes.
 #if !(__has_include("index.html") && __has_include("console.css") && __has_include("icon.svg") && __has_include("main.js") && \
       __has_include("api.js") && __has_include("dom.js") && __has_include("format.js") && __has_include("widgets.js") && \
+      __has_include("activity.js") && __has_include("deletion.js") && __has_include("acls.js") && __has_include("quotas.js") && \
       __has_include("history.js") && __has_include("login.js") && __has_include("cluster.js") && __has_include("settings.js") && \
       __has_include("topics.js") && __has_include("topic.js") && __has_include("records.js") && __has_include("groups.js") && \
       __has_include("group.js") && __has_include("picture.js") && __has_include("reset.js") && __has_include("transactions.js") && \
@@ -20,6 +21,7 @@
 __asm__(".pushsection .rodata\nmartlet_console_files:\n"
         ENTRY("index.html") ENTRY("console.css") ENTRY("icon.svg") ENTRY("main.js")
         ENTRY("api.js") ENTRY("dom.js") ENTRY("format.js") ENTRY("widgets.js")
+        ENTRY("activity.js") ENTRY("deletion.js") ENTRY("acls.js") ENTRY("quotas.js")
         ENTRY("history.js") ENTRY("login.js") ENTRY("cluster.js") ENTRY("settings.js")
         ENTRY("topics.js") ENTRY("topic.js") ENTRY("records.js") ENTRY("groups.js")
         ENTRY("group.js") ENTRY("picture.js") ENTRY("reset.js") ENTRY("transactions.js")

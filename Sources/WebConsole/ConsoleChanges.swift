@@ -10,6 +10,14 @@ protocol ConsoleChange: Decodable, Sendable {
     func make(_ client: KafkaClient) async throws -> String
 }
 
+/// A change that was made only in part. The part that was made is logged, and the request fails.
+struct PartialChange: Error, CustomStringConvertible {
+    var done: String
+    var cause: String
+
+    var description: String { "\(done), but \(cause)" }
+}
+
 enum ConsoleChanges {
     static func read(_ name: String, _ body: Data) throws -> any ConsoleChange {
         let kind: any ConsoleChange.Type =
@@ -23,6 +31,14 @@ enum ConsoleChanges {
             case "rewind-offsets": RewindChange.self
             case "delete-group": DeleteGroup.self
             case "abort-transaction": AbortTransaction.self
+            case "delete-records": RecordDeletionChange.self
+            case "delete-offsets": OffsetDeletionChange.self
+            case "set-password": AccessChanges.SetPassword.self
+            case "delete-user": AccessChanges.DeleteUser.self
+            case "add-acls": AccessChanges.AddRules.self
+            case "delete-acl": AccessChanges.DeleteRule.self
+            case "set-quotas": AccessChanges.SetQuotas.self
+            case "delete-quotas": AccessChanges.DeleteQuotas.self
             default: throw ConsoleProblem(.notFound, "the console has no action \(name)")
             }
         return try JSONDecoder().decode(kind, from: body)

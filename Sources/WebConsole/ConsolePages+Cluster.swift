@@ -1,5 +1,3 @@
-import Authentication
-import Authorization
 import Browsing
 import ClusterTools
 import Environment
@@ -7,7 +5,7 @@ import KafkaClient
 import KafkaMessages
 import KafkaProtocol
 
-// The pages about the whole cluster: its nodes, transactions, users and ACLs.
+// The pages about the whole cluster: its health, activity, nodes and transactions.
 
 extension ConsolePages {
     struct ClusterPage: Encodable {
@@ -15,7 +13,6 @@ extension ConsolePages {
             var node: Int32
             var totalBytes: Int64
             var freeBytes: Int64
-            var recordBytes: Int64
         }
 
         struct Lack: Encodable {
@@ -27,6 +24,7 @@ extension ConsolePages {
         var report: ClusterReport
         var isWell: Bool
         var isComplete: Bool
+        /// What the doctor has found. Empty until its first examination is complete, for which the page does not wait.
         var findings: [Finding]
         var disks: [Disk]
         var lacking: [Lack]
@@ -49,34 +47,53 @@ extension ConsolePages {
         let kinds = [("a leader", report.withoutLeader), ("a majority", report.withoutMajority), ("a replica", report.underReplicated)]
         let lacking = kinds.flatMap { what, places in places.map { ClusterPage.Lack(what: what, place: $0) } }
         (report.withoutLeader, report.withoutMajority, report.underReplicated) = ([], [], [])
-        let paging = try Paging(query, total: lacking.count)
+        let shown = try SortedPage(
+            lacking, query, standard: "missing",
+            columns: [
+                "topic": { .text($0.place.topic) }, "partition": { .count($0.place.partition) }, "missing": { .text($0.what) },
+                "leader": { .count($0.place.leader) }, "replicas": { .count($0.place.missing.count) },
+            ])
         return ClusterPage(
-            report: report, isWell: isWell, isComplete: report.isComplete, findings: findings, disks: disks,
-            lacking: paging.rows(of: lacking), paging: paging, notes: notes)
+            report: report, isWell: isWell, isComplete: report.isComplete, findings: findings, disks: disks, lacking: shown.rows,
+            paging: shown.paging, notes: notes)
     }
 
     /// Empty if the user lacks Describe on the cluster.
     private func disks(of broker: Int32) async throws -> [ClusterPage.Disk] {
-        let directories = try await client.send(DescribeLogDirsRequest.with { $0.topics = nil }, to: .node(broker)).results
+        let directories = try await client.send(DescribeLogDirsRequest.with { $0.topics = [] }, to: .node(broker)).results
         return directories.filter(\.errorCode.isNone).map { directory in
-            // The broker of a single-address listener has the directories of all nodes, as in `node-2:/var/lib/martlet`.
-            let named = broker == NodeID.singleAddress.rawValue ? Int32(directory.logDir.dropFirst(5).prefix { $0 != ":" }) : nil
-            let node = named ?? broker
-            let bytes = directory.topics.reduce(Int64(0)) { $1.partitions.reduce($0) { $0 + $1.partitionSize } }
-            return ClusterPage.Disk(node: node, totalBytes: directory.totalBytes, freeBytes: directory.usableBytes, recordBytes: bytes)
+            let owner = broker == NodeID.singleAddress.rawValue ? ClusterView.node(ofSingleAddressDirectory: directory.logDir) : nil
+            return ClusterPage.Disk(node: owner ?? broker, totalBytes: directory.totalBytes, freeBytes: directory.usableBytes)
         }
     }
 
-    struct SettingRow: Encodable {
-        var name: String
-        /// Nil if the setting has no value, or is a secret.
-        var value: String?
-        /// Kafka's number for the config source (KIP-226).
-        var source: Int8
-
-        init(_ config: DescribeConfigsResponse.DescribeConfigsResourceResult) {
-            (name, value, source) = (config.name, config.value, config.configSource)
+    /// The part of the first page whose cost grows with the number of partitions and groups. The browser requests it after the rest.
+    struct ActivityPage: Encodable {
+        struct Topic: Encodable {
+            var name: String
+            var rate: Throughput.Rate
         }
+
+        /// Nil until the partitions have been sampled twice.
+        var rate: Throughput.Rate?
+        var storedBytes: Int64?
+        var busiest: [Topic]
+        var groupCount: Int
+        var lagging: [GroupCensus.Group]
+        var notes: [String]
+    }
+
+    func activity() async throws -> ActivityPage {
+        let rowsMax = 5
+        let throughput = try await guest.viewer.throughput(client)
+        let census = try await guest.viewer.groups(client).census
+        let worst = census.matching(nil, state: nil, topic: nil, byLag: true).prefix(rowsMax).filter { $0.lag ?? 0 > 0 }
+        let live = await liveGroups(worst)
+        return ActivityPage(
+            rate: throughput.total, storedBytes: throughput.storedBytes,
+            busiest: throughput.busiest(rowsMax).map { ActivityPage.Topic(name: $0.topic, rate: $0.rate) }, groupCount: census.groups.count,
+            lagging: live.groups.filter { $0.lag != 0 }.sorted { $0.lag ?? -1 > $1.lag ?? -1 },
+            notes: census.problems.union(live.problems).union(throughput.contents.problems).sorted())
     }
 
     struct NodePage: Encodable {
@@ -99,14 +116,14 @@ extension ConsolePages {
         }
         let leads = view.topics.map { NodePage.Led(topic: $0.name, partitions: $0.partitions.filter { $0.leader == id }.map(\.index)) }
             .filter { !$0.partitions.isEmpty }
-        let paging = try Paging(query, total: leads.count)
+        let shown = try SortedPage(
+            leads, query, standard: "topic", columns: ["topic": { .text($0.topic) }, "partitions": { .count($0.partitions.count) }])
         var notes: [String] = []
-        let settings = await part("settings are not shown", &notes) { try await client.nodeConfigs(id).map(SettingRow.init) }
-        return NodePage(leads: paging.rows(of: leads), paging: paging, settings: settings, notes: notes)
+        let settings = await part("settings are not shown", &notes) { try await client.nodeConfigs(id).map(SettingRow.init(ofNode:)) }
+        return NodePage(leads: shown.rows, paging: shown.paging, settings: settings, notes: notes)
     }
 
     struct TransactionsPage: Encodable {
-        /// The oldest first.
         var open: [TransactionLine]
         var paging: Paging
         var heldBack: [HeldBack]
@@ -116,51 +133,18 @@ extension ConsolePages {
     func transactions() async throws -> TransactionsPage {
         let topics = try await client.cluster(topics: nil).topics
         let open = try await client.openTransactions().sorted { $0.startedAtMs ?? .max < $1.startedAtMs ?? .max }
-        let paging = try Paging(query, total: open.count)
+        let shown = try SortedPage(
+            open.map { TransactionLine($0) }, query, standard: "-age",
+            columns: [
+                "age": { .number($0.openForMs) }, "id": { .text($0.id) }, "timeout": { .count($0.timeoutMs) },
+                "state": { .text($0.state) }, "partitions": { .count($0.partitions?.count) },
+            ])
         var notes: [String] = []
         // Query all partitions, because a transaction that no coordinator knows also blocks consumers.
         let places = topics.flatMap { topic in topic.partitions.filter { $0.leader >= 0 }.map { TopicPartition(topic.name, $0.index) } }
         let held = await part("blocked consumers cannot be shown", &notes) {
             try await client.heldBack(in: client.offsets(of: .latest, in: places))
         }
-        return TransactionsPage(open: paging.rows(of: open).map { TransactionLine($0) }, paging: paging, heldBack: held ?? [], notes: notes)
-    }
-
-    struct AccessPage: Encodable {
-        struct User: Encodable {
-            var name: String
-            var mechanisms: [String]
-        }
-
-        struct Rule: Encodable {
-            var principal: String
-            var allows: Bool
-            var operation: String
-            var resource: String
-            var host: String
-        }
-
-        /// Only the requested one of `users` and `rules` is set.
-        var users: [User]?
-        var rules: [Rule]?
-        var paging: Paging
-    }
-
-    func access() async throws -> AccessPage {
-        let needle = Needle(query["search"] ?? "")
-        if try query.choice("tab", of: "users", "rules") == "users" {
-            let users = try await client.users().filter { needle.isIn($0.name) }
-            let paging = try Paging(query, total: users.count)
-            let rows = paging.rows(of: users).map { AccessPage.User(name: $0.name, mechanisms: $0.mechanisms.map(\.mechanism.name)) }
-            return AccessPage(users: rows, paging: paging)
-        }
-        let rules = try await client.rules().filter { needle.isIn($0.principal.text) || needle.isIn($0.resource.name.text) }
-        let paging = try Paging(query, total: rules.count)
-        let rows = paging.rows(of: rules).map { rule in
-            AccessPage.Rule(
-                principal: rule.principal.text, allows: rule.permission == .allow, operation: "\(rule.operation)",
-                resource: "\(rule.resource)", host: rule.host.text)
-        }
-        return AccessPage(rules: rows, paging: paging)
+        return TransactionsPage(open: shown.rows, paging: shown.paging, heldBack: held ?? [], notes: notes)
     }
 }

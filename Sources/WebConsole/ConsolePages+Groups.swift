@@ -20,13 +20,17 @@ extension ConsolePages {
     }
 
     func groups(reading topic: String? = nil) async throws -> GroupsPage {
-        let byLag = try query.choice("sort", of: "lag", "name") == "lag"
         let (census, age) = try await guest.viewer.groups(client)
-        let found = census.matching(query["search"], state: query["state"], topic: topic, byLag: byLag)
-        let paging = try Paging(query, total: found.count)
-        let shown = await liveGroups(paging.rows(of: found), in: topic)
+        let found = census.matching(query["search"], state: query["state"], topic: topic, byLag: false)
+        let sorted = try SortedPage(
+            found, query, standard: "-lag",
+            columns: [
+                "lag": { .number($0.lag) }, "name": { .text($0.name) }, "state": { .text($0.state) }, "type": { .text($0.type) },
+                "members": { .count($0.members) }, "topics": { .text($0.topics?.first) },
+            ])
+        let shown = await liveGroups(sorted.rows, in: topic)
         return GroupsPage(
-            groups: shown.groups, paging: paging, states: census.states, ageMs: Int(age / .milliseconds(1)),
+            groups: shown.groups, paging: sorted.paging, states: census.states, ageMs: Int(age / .milliseconds(1)),
             notes: census.problems.union(shown.problems).sorted() + (shown.ages?.problem.map { [$0] } ?? []), topic: topic)
     }
 
@@ -115,12 +119,7 @@ extension ConsolePages {
         try GroupMessages.requireNoMembers(group, to: "resetting offsets")
         let committed = try await client.committedOffsets(of: group.id)
         var places = committed.keys.sorted()
-        if let topic = query["topic"] {
-            guard let selection = TopicSelection(argument: topic) else {
-                throw ConsoleProblem(.badRequest, "\(topic): expected TOPIC, or TOPIC:PARTITION,PARTITION")
-            }
-            places = try await selection.places(client)
-        }
+        if let topic = query["topic"] { places = try await ConsoleQuery.selection(topic).places(client) }
         if places.isEmpty { throw ConsoleProblem(.badRequest, "group \(group.id) has no committed offsets: name a topic") }
         return try await client.planReset(of: places, to: target, committed: committed)
     }

@@ -1,3 +1,4 @@
+import Browsing
 import ClusterTools
 import KafkaClient
 
@@ -14,26 +15,27 @@ extension ConsolePages {
             var author: String?
         }
 
-        /// The newest first.
         var entries: [Row]
         var paging: Paging
         var retentionMs: Int64
         var hasOffsets: Bool
-        var isReadOnly: Bool
     }
 
     func offsetHistory() async throws -> OffsetHistoryPage {
         let showsAll = try query.choice("show", of: "all", "changes") == "all"
         let timeline = try await OffsetTimeline(of: query.text("name"), client)
         let entries = Array(timeline.entries.filter { showsAll || $0.kind.isEvent }.reversed())
-        let paging = try Paging(query, total: entries.count)
-        let rows = paging.rows(of: entries).map {
+        let shown = try SortedPage(
+            entries, query, standard: "-entry",
+            columns: [
+                "entry": { .number($0.id) }, "time": { .number($0.atMs) }, "kind": { .text($0.kind.words) }, "author": { .text($0.author) },
+            ])
+        let rows = shown.rows.map {
             OffsetHistoryPage.Row(
                 id: $0.id, kind: $0.kind.words, isEvent: $0.kind.isEvent, atMs: $0.atMs, summary: $0.summary, author: $0.author)
         }
         return OffsetHistoryPage(
-            entries: rows, paging: paging, retentionMs: timeline.retentionMs, hasOffsets: !timeline.current.partitions.isEmpty,
-            isReadOnly: guest.readOnly != nil)
+            entries: rows, paging: shown.paging, retentionMs: timeline.retentionMs, hasOffsets: !timeline.current.partitions.isEmpty)
     }
 
     func pastLag() async throws -> [PastLag] {

@@ -16,11 +16,18 @@ extension ConsolePages {
         var records: Int64?
         var end: Int64?
         var bytes: Int64?
+        /// Set only in a list that is sorted by it. Otherwise the browser computes it.
+        var rate: Throughput.Rate?
+        /// The following fields are set only in the list of topics. Nil if the user may not read the topic's settings.
+        var policy: String?
+        /// The first few of the groups that consume the topic, and how many there are.
+        var groups: [String]?
+        var groupCount: Int?
 
-        init(_ topic: ClusterView.Topic, _ contents: TopicContents) {
+        init(_ topic: ClusterView.Topic, _ contents: TopicContents?) {
             (name, partitions, replicas) = (topic.name, topic.partitions.count, topic.partitions.first?.replicas.count ?? 0)
             lacking = topic.partitions.count { $0.leader < 0 || $0.inSync.count < $0.replicas.count }
-            guard let held = contents.partitions[name]?.values, held.count == partitions else { return }
+            guard let held = contents?.partitions[name]?.values, held.count == partitions else { return }
             records = held.reduce(Int64(0)) { $0 + $1.end - $1.start }
             end = held.reduce(Int64(0)) { $0 + $1.end }
             let sizes = held.compactMap(\.bytes)
@@ -36,14 +43,35 @@ extension ConsolePages {
 
     func topics() async throws -> TopicsPage {
         let needle = Needle(query["search"] ?? "")
-        let bySize = try query.choice("sort", of: "name", "size") == "size"
         let all = try await client.cluster(topics: nil).topics.filter { needle.isIn($0.name) }
-        let paging = try Paging(query, total: all.count)
-        let measured = bySize ? all : paging.rows(of: all)
-        let contents = await TopicContents(of: measured, client)
-        let rows = measured.map { TopicRow($0, contents) }
-        let shown = bySize ? paging.rows(of: rows.sorted { $0.bytes ?? -1 > $1.bytes ?? -1 }) : rows
-        return TopicsPage(topics: shown, paging: paging, notes: contents.problems)
+        let column = query.sortColumn(standard: "name")
+        var notes: [String] = []
+        // The column that decides the order is read for all topics, and the others only for those that are shown.
+        let census = await part("consuming groups are not shown", &notes) { try await guest.viewer.groups(client).census }
+        let readers = census.map(TopicReaders.init)
+        let rates = column == "rate" ? try await guest.viewer.throughput(client).topics : [:]
+        let allPolicies = column == "policy" ? try await CleanupPolicies.of(all.map(\.name), client) : nil
+        let allContents = ["size", "records"].contains(column) ? await TopicContents(of: all, client) : nil
+        let shown = try SortedPage(
+            all, query, standard: "name",
+            columns: [
+                "name": { .text($0.name) }, "size": { .number(TopicRow($0, allContents).bytes) },
+                "records": { .number(TopicRow($0, allContents).records) }, "rate": { .rate(rates[$0.name]) },
+                "partitions": { .count($0.partitions.count) }, "replicas": { .count($0.partitions.first?.replicas.count) },
+                "policy": { .text(allPolicies?[$0.name]) }, "groups": { .count(readers?[$0.name].count) },
+                "health": { .count(TopicRow($0, nil).lacking) },
+            ])
+        let contents = if let allContents { allContents } else { await TopicContents(of: shown.rows, client) }
+        let policies = await part("cleanup policies are not shown", &notes) {
+            if let allPolicies { allPolicies } else { try await CleanupPolicies.of(shown.rows.map(\.name), client) }
+        }
+        let rows = shown.rows.map { topic in
+            var row = TopicRow(topic, contents)
+            (row.rate, row.policy) = (rates[topic.name], policies?[topic.name])
+            (row.groups, row.groupCount) = (readers.map { Array($0[topic.name].prefix(2)) }, readers?[topic.name].count)
+            return row
+        }
+        return TopicsPage(topics: rows, paging: shown.paging, notes: notes + contents.problems + (census?.problems.sorted() ?? []))
     }
 
     struct TopicPage: Encodable {
@@ -55,6 +83,8 @@ extension ConsolePages {
             var start: Int64?
             var end: Int64?
             var bytes: Int64?
+            /// Set only if the partitions are sorted by it.
+            var rate: Throughput.Rate?
         }
 
         var topic: TopicRow
@@ -81,26 +111,37 @@ extension ConsolePages {
         var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
         switch try query.choice("tab", of: "records", "partitions", "groups", "settings") {
         case "partitions":
-            let paging = try Paging(query, total: topic.partitions.count)
-            page.paging = paging
-            page.partitions = paging.rows(of: topic.partitions).map { partition in
-                let held = contents.partitions[topic.name]?[partition.index]
-                return TopicPage.Partition(
-                    partition: partition.index, leader: partition.leader >= 0 ? partition.leader : nil, replicas: partition.replicas,
-                    missing: partition.replicas.filter { !partition.inSync.contains($0) }, start: held?.start, end: held?.end,
-                    bytes: held?.bytes)
-            }
+            let shown = try await partitions(of: topic, contents)
+            (page.partitions, page.paging) = (shown.rows, shown.paging)
         case "groups":
             let readers = try await groups(reading: topic.name)
             page.groups = readers
             page.notes += readers.notes
         case "settings":
             page.settings = await part("settings are not shown", &page.notes) {
-                try await client.topicConfigs(topic.name).map(SettingRow.init)
+                try await client.topicConfigs(topic.name).map(SettingRow.init(ofTopic:))
             }
         default: if query["from"] == "live" { page.records = await part("records are not shown", &page.notes) { try await records() } }
         }
         return page
+    }
+
+    private func partitions(of topic: ClusterView.Topic, _ contents: TopicContents) async throws -> SortedPage<TopicPage.Partition> {
+        let isByRate = query.sortColumn(standard: "partition") == "rate"
+        let rates = isByRate ? try await guest.viewer.throughput(client).partitions[topic.name] : nil
+        let all = topic.partitions.map { partition in
+            let held = contents.partitions[topic.name]?[partition.index]
+            return TopicPage.Partition(
+                partition: partition.index, leader: partition.leader >= 0 ? partition.leader : nil, replicas: partition.replicas,
+                missing: partition.replicas.filter { !partition.inSync.contains($0) }, start: held?.start, end: held?.end,
+                bytes: held?.bytes, rate: rates?[partition.index])
+        }
+        return try SortedPage(
+            all, query, standard: "partition",
+            columns: [
+                "partition": { .count($0.partition) }, "leader": { .count($0.leader) }, "replicas": { .count($0.missing.count) },
+                "start": { .number($0.start) }, "end": { .number($0.end) }, "size": { .number($0.bytes) }, "rate": { .rate($0.rate) },
+            ])
     }
 
     /// The most partitions that one search reads. The offsets of all of them must fit into the URL of the next page.

@@ -11,6 +11,7 @@ struct ConsolePages: Sendable {
     func page(_ name: String) async throws -> any Encodable {
         switch name {
         case "cluster": try await cluster()
+        case "activity": try await activity()
         case "node": try await node()
         case "topics": try await topics()
         case "topic": try await topic()
@@ -21,6 +22,8 @@ struct ConsolePages: Sendable {
         case "offset-history": try await offsetHistory()
         case "past-lag": try await pastLag()
         case "rewind-preview": try await rewindPreview()
+        case "delete-records-preview": try await recordDeletionPreview()
+        case "delete-offsets-preview": try await offsetDeletionPreview()
         case "transactions": try await transactions()
         case "access": try await access()
         default: throw ConsoleProblem(.notFound, "the console has no page \(name)")

@@ -35,6 +35,16 @@ struct ConsoleQuery: Sendable {
         return max(0, time)
     }
 
+    static func selection(_ text: String) throws(ConsoleProblem) -> TopicSelection {
+        guard let selection = TopicSelection(argument: text) else {
+            throw ConsoleProblem(.badRequest, "\(text): expected TOPIC, or TOPIC:PARTITION,PARTITION")
+        }
+        return selection
+    }
+
+    /// The column that a list is sorted by, without the sign of the direction.
+    func sortColumn(standard: String) -> String { String((values["sort"] ?? standard).trimmingPrefix("-")) }
+
     /// - Parameter allowed: the valid values. The first is the default.
     func choice(_ key: String, of allowed: String...) throws(ConsoleProblem) -> String {
         let value = values[key] ?? allowed[0]
@@ -51,9 +61,11 @@ struct Paging: Encodable {
     let total: Int
     /// Counted from 0. A request past the end gets the last page, because a list can shrink while it is viewed.
     let page: Int
+    /// The order of the whole list, as ``SortedPage`` names it.
+    let sort: String
 
-    init(_ query: ConsoleQuery, total: Int) throws(ConsoleProblem) {
-        self.total = total
+    init(_ query: ConsoleQuery, total: Int, sort: String) throws(ConsoleProblem) {
+        (self.total, self.sort) = (total, sort)
         page = min(Int(try query.index("page") ?? 0), max(0, total - 1) / size)
     }
 

@@ -33,6 +33,9 @@ actor Viewer {
     private(set) var recordAges = RecordAges(.page)
     private var counting: Task<GroupCensus, any Error>?
     private var examined: (findings: [Finding], signs: [String], at: ContinuousClock.Instant)?
+    private var examining: Task<Void, Never>?
+    private var sampled: Throughput?
+    private var sampling: Task<Throughput, any Error>?
 
     init(_ target: ConnectionTarget, login: ClientLogin?) {
         self.target = target
@@ -89,7 +92,8 @@ actor Viewer {
 
     func close() async {
         let open = client
-        (client, census, examined) = (nil, nil, nil)
+        (client, census, examined, sampled) = (nil, nil, nil, nil)
+        examining?.cancel()
         recordAges = RecordAges(.page)
         await open?.close()
     }
@@ -122,21 +126,52 @@ actor Viewer {
     /// Expires the cached groups sooner, because their coordinators may have moved.
     func doubtGroups() { census?.isDoubted = true }
 
-    /// What `martlet doctor` finds from this node.
-    func findings(given report: ClusterReport, _ client: KafkaClient) async -> [Finding] {
+    /// The rates of all partitions since the previous sample. The more partitions there are, the longer the result is cached.
+    func throughput(_ client: KafkaClient) async throws -> Throughput {
+        let ageMax = Duration.milliseconds(1000 + 2 * (sampled?.partitionCount ?? 0))
+        // The second sample is taken early, because the first has no rates.
+        if let sampled, .now - sampled.measuredAt < (sampled.total == nil ? .seconds(1) : ageMax) { return sampled }
+        // A mean over a long pause is not the current rate.
+        let earlier = sampled.flatMap { .now - $0.measuredAt < ageMax + Self.idleMax ? $0 : nil }
+        let task =
+            sampling
+            ?? Task {
+                let view = try await client.cluster(topics: nil)
+                return Throughput(of: view, await TopicContents(of: view.topics, client), at: .now, since: earlier)
+            }
+        sampling = task
+        defer { sampling = nil }
+        let value = try await task.value
+        sampled = value
+        return value
+    }
+
+    /// What `martlet doctor` has found from this node while the cluster looked as in `report`. Begins an examination if one is due, and
+    /// does not wait for it.
+    func findings(given report: ClusterReport, _ client: KafkaClient) -> [Finding] {
         let signs =
             [report.withoutLeader.count, report.underReplicated.count, Int(report.controller ?? -1)].map(String.init)
             + report.problems.map { "\($0.kind) \($0.node?.rawValue ?? -1)" }
-        // Cache findings for a shorter time: problems change quickly, and an operator who is fixing one wants to see the effect.
-        if let examined, examined.signs == signs, .now - examined.at < Self.findingsAgeMax / (examined.findings.isEmpty ? 1 : 6) {
-            return examined.findings
+        guard let examined, examined.signs == signs, .now - examined.at < Self.findingsAgeMax * 2 else {
+            examine(client.options, signs: signs)
+            return []
         }
-        var options = client.options
+        // Cache findings for a shorter time: problems change quickly, and an operator who is fixing one wants to see the effect.
+        if .now - examined.at >= Self.findingsAgeMax / (examined.findings.isEmpty ? 1 : 6) { examine(client.options, signs: signs) }
+        return examined.findings
+    }
+
+    private func examine(_ given: ClientOptions, signs: [String]) {
+        guard examining == nil else { return }
+        var options = given
         // An unresponsive node is tried twice, with and without TLS.
         (options.connectTimeout, options.requestTimeout) = (Self.patience / 2, Self.patience / 2)
-        let findings = Diagnosis(await Examination(addresses: [target.address], options: options).facts()).findings
-        // Do not cache the findings of a cancelled examination: they reflect only the cancellation.
-        if !Task.isCancelled { examined = (findings, signs, .now) }
-        return findings
+        let examination = Examination(addresses: [target.address], options: options)
+        examining = Task {
+            let findings = Diagnosis(await examination.facts()).findings
+            // Do not cache the findings of a cancelled examination: they reflect only the cancellation.
+            if !Task.isCancelled { examined = (findings, signs, .now) }
+            examining = nil
+        }
     }
 }

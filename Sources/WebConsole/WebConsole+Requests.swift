@@ -80,9 +80,15 @@ extension WebConsole: ConsoleBackend {
             let guest = try await admit(request)
             if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
             let change = try ConsoleChanges.read(request.name, body)
-            let done = try await guest.viewer.change { try await change.make($0) }
-            logger.info("console: \((guest.viewer.login?.user ?? "a user with the admin token").plain()) \(done.plain())")
-            return try Self.json(done)
+            let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
+            do {
+                let done = try await guest.viewer.change { try await change.make($0) }
+                logger.info("console: \(author) \(done.plain())")
+                return try Self.json(done)
+            } catch let partial as PartialChange {
+                logger.info("console: \(author) \(partial.description.plain())")
+                throw partial
+            }
         }
     }
 }

@@ -36,7 +36,8 @@ package actor WebConsole {
         var readOnly: String?
         var node: Int32?
         var version: String?
-        var hasRights: Bool?
+        /// Whether the node has an authorizer.
+        var enforcesRules: Bool?
     }
 
     struct Credentials: Decodable {
@@ -66,8 +67,8 @@ package actor WebConsole {
     /// Empty if the console's listener does not use SASL.
     private let mechanisms: [LoginMechanism]
     private let anonymous: Viewer?
-    /// Why logged-in users may make no changes; nil if they may.
-    private let loginIsReadOnly: String?
+    /// The setting without which logged-in users may make no changes; nil if they may.
+    private let listenerSetting: String?
     /// The host names that requests may use; nil for any, because a token or TLS keeps other sites out.
     private let hosts: Set<String>?
     private var node: Node?
@@ -89,8 +90,8 @@ package actor WebConsole {
         self.target = target
         mechanisms = console.listener?.login?.mechanisms ?? []
         anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
-        let advice = "to allow changes with the admin token, set console.listener=\(console.listener?.name ?? "")"
-        loginIsReadOnly = console.listener?.login == nil && !console.tokenAllowsChanges ? advice : nil
+        let needsSetting = console.listener?.login == nil && !console.tokenAllowsChanges
+        listenerSetting = needsSetting ? "console.listener=\(console.listener?.name ?? "")" : nil
         let names = ["localhost", options.admin.listen.host] + options.listeners.map { advertised($0).host }
         hosts = access.token == nil && options.admin.tls == nil ? Set(names.map { $0.lowercased() }) : nil
     }
@@ -131,7 +132,7 @@ package actor WebConsole {
         guard let guest = guest(request, node) else { return welcome }
         (welcome.isAdmitted, welcome.user, welcome.readOnly) = (true, guest.viewer.login?.user, guest.readOnly)
         (welcome.node, welcome.version) = (node.configuration.id.rawValue, Release.version)
-        welcome.hasRights = node.configuration.authorization != nil || !node.configuration.logins.isEmpty
+        welcome.enforcesRules = node.configuration.authorization != nil
         return welcome
     }
 
@@ -164,10 +165,12 @@ package actor WebConsole {
     private func guest(_ request: ConsoleRequest, _ node: Node) -> Guest? {
         if let session = session(of: request) {
             let bound = Self.addressBinding(of: session.viewer.login, node)
-            return Guest(viewer: session.viewer, readOnly: bound ?? loginIsReadOnly, noRecords: bound)
+            let advice = listenerSetting.map { "to allow changes with the admin token, set \($0) and restart the node" }
+            return Guest(viewer: session.viewer, readOnly: bound ?? advice, noRecords: bound)
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
-        let how = access.token == nil ? "set admin.token and console.listener, and log in with that token" : "log in with the admin token"
+        let missing = (access.token == nil ? ["admin.token"] : []) + (listenerSetting.map { [$0] } ?? [])
+        let how = (missing.isEmpty ? "" : "set \(missing.joined(separator: " and ")), restart the node, and ") + "log in with the admin token"
         return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
     }
 

@@ -1,16 +1,26 @@
-// The first page: whether all is well, the nodes, and what lacks.
+// The first page: the health verdict, what the cluster is doing, its nodes, and its unhealthy partitions.
 
 import { address } from "./api.js";
-import { h } from "./dom.js";
+import { h, redraw } from "./dom.js";
 import { count, sentence, size, sum } from "./format.js";
-import { badge, card, figures, heading, link, muted, notice, pager, replicas, table } from "./widgets.js";
+import { badge, card, figures, heading, link, list, muted, notice, replicas } from "./widgets.js";
 
-/** @param {string} label @param {number} value @param {number} max @param {(value: number) => string} format */
-function gauge(label, value, max, format, isBudget = true) {
-  const isFull = isBudget && max > 0 && value > max * 0.9;
-  return h("div.gauge", {}, muted(label), h("span", {}, isFull && badge("warn", "nearly full"), `${format(value)} of ${format(max)}`),
+/** Loaded after the first update, so that the verdict does not wait for it.
+ * @type {typeof import("./activity.js") | undefined} */
+let activity;
+let isActivityMissing = false;
+
+/** A bar always shows how much of a limit is used, so a long bar is always bad.
+ * @param {string} label @param {number} value @param {number} max */
+function gauge(label, value, max) {
+  const share = max > 0 ? value / max : 0;
+  const tone = share > 0.9 ? "bad" : share > 0.8 ? "warn" : "plain";
+  return h(`div.gauge.${tone}`, {}, muted(label), h("span", {}, tone !== "plain" && badge(tone, `${Math.floor(100 * share)}% full`), `${size(value)} of ${size(max)}`),
     h("progress", { max: max || 1, value, "aria-hidden": "true" }));
 }
+
+/** @param {string} label @param {Content[]} value */
+const fact = (label, ...value) => h("div.gauge", {}, muted(label), h("span", {}, value));
 
 /** @param {ClusterNode} node @param {ClusterPage} page */
 function nodeCard(node, { disks, report }) {
@@ -22,12 +32,12 @@ function nodeCard(node, { disks, report }) {
       node.state === "drained" && badge("warn", "Drained"), node.state === "leaving" && badge("warn", "Leaving"),
       node.state === "unknown" && badge("plain", "State unknown")),
     h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
-    node.leads !== undefined && gauge("Partitions led", node.leads, report.partitions, count, false),
-    gauge("Replicas in sync", node.inSync, node.replicas, count, false),
-    disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes, size),
+    node.leads !== undefined && fact("Partitions led", `${count(node.leads)} of ${count(report.partitions)}`),
+    fact("Replicas", node.inSync < node.replicas ? badge("bad", `${count(node.replicas - node.inSync)} out of sync`) : badge("good", "in sync"), count(node.replicas)),
+    disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes),
     memory.length > 0 && [
-      gauge("Records in memory", sum(memory.map((share) => share.bytes)), sum(memory.map((share) => share.bytesMax)), size),
-      h("details", {}, h("summary", {}, "Memory by kind"), memory.map((share) => gauge(share.kind, share.bytes, share.bytesMax, size))),
+      gauge("Records in memory", sum(memory.map((share) => share.bytes)), sum(memory.map((share) => share.bytesMax))),
+      h("details", {}, h("summary", {}, "Memory by kind"), memory.map((share) => gauge(share.kind, share.bytes, share.bytesMax))),
     ],
     node.problem && h("p.muted", {}, sentence(node.problem)));
 }
@@ -36,33 +46,46 @@ function nodeCard(node, { disks, report }) {
 function verdict({ isWell, isComplete, findings, report }) {
   if (isWell && !isComplete) return notice("good", h("strong", {}, "All is well as far as could be checked."));
   if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, every partition is fully replicated, and nothing is stuck.");
-  // The findings include the report's problems, unless the cluster recovered between the two.
+  // The doctor's findings include the report's problems, but they arrive with a later update.
   const shown = findings.length ? findings : report.problems.map(({ text, remedy }) => ({ what: text, advice: remedy }));
   const warnings = report.problems.filter(({ severity }) => severity === "warning").map(({ text }) => text);
   return shown.map(({ what, advice }) => notice(warnings.includes(what) ? "warn" : "bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
 }
 
+export function note() {
+  import("./activity.js").then((module) => (activity = module).refresh(), () => {
+    isActivityMissing = true;
+    redraw();
+  });
+}
+
 /** @param {ClusterPage} page */
 export function view(page) {
-  const { report, disks, lacking, paging } = page;
+  const { report, lacking, paging } = page;
+  const known = activity?.latest;
+  const waiting = h("p.empty.waiting", {}, isActivityMissing ? "This part could not be loaded. Reload the page." : "Loading…");
   return [
     heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
-    h("div.stack", { role: "status" }, verdict(page), report.note !== undefined && notice("warn", sentence(report.note))),
+    h("div.stack.verdict", { role: "status" }, verdict(page), report.note !== undefined && notice("warn", sentence(report.note))),
     figures({
       "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
       Topics: count(report.topics),
       Partitions: count(report.partitions),
-      "Records on all disks": size(disks.length ? sum(disks.map((disk) => disk.recordBytes)) : undefined),
+      "Consumer groups": count(known?.groupCount),
+      "Size of all topics": size(known?.storedBytes),
     }),
+    activity?.problems() ?? false,
+    h("div.split", {},
+      card("Throughput", activity?.throughput() ?? waiting),
+      card("Groups with the most lag", activity?.lagging() ?? waiting)),
     h("div.columns", {}, report.nodes.map((node) => nodeCard(node, page))),
     lacking.length > 0 && card("Unhealthy partitions",
-      table("Unhealthy partitions", lacking, ({ place }) => `${place.topic} ${place.partition}`, [
-        { head: "Topic", cell: ({ place }) => link("topic", place.topic) },
-        { head: "Partition", cell: ({ place }) => place.partition },
-        { head: "Missing", cell: ({ what }) => what },
-        { head: "Leader", cell: ({ place }) => place.leader ?? "none" },
-        { head: "Replicas", cell: ({ place }) => replicas(place) },
-      ]),
-      pager(paging)),
+      list("Unhealthy partitions", lacking, paging, ({ place }) => `${place.topic} ${place.partition}`, [
+        { head: "Topic", sort: "topic", cell: ({ place }) => link("topic", place.topic) },
+        { head: "Partition", sort: "partition", cell: ({ place }) => place.partition },
+        { head: "Missing", sort: "missing", cell: ({ what }) => what },
+        { head: "Leader", sort: "leader", cell: ({ place }) => place.leader ?? "none" },
+        { head: "Replicas", sort: "replicas", isCounted: true, isWide: true, cell: ({ place }) => replicas(place) },
+      ])),
   ];
 }

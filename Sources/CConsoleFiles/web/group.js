@@ -1,6 +1,7 @@
 // One consumer group: who reads what, how far behind, and why it has rebalanced.
 
 import { address, post } from "./api.js";
+import { deleteOffsets } from "./deletion.js";
 import { h } from "./dom.js";
 import { count, counted, sentence, span, time, visible } from "./format.js";
 import { stateBadge } from "./groups.js";
@@ -9,7 +10,7 @@ import { lagChart, loadPastLag } from "./offset-history.js";
 import { lagAge, lagCount, lagMark, lagNotes, picture } from "./picture.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
-import { ask, badge, button, card, heading, link, muted, named, notice, paged, table } from "./widgets.js";
+import { ask, badge, button, card, changes, heading, link, muted, named, notice, wholeList } from "./widgets.js";
 
 /** @param {string} group */
 const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be deleted. Its offset history can restore them while it is retained."), "Delete", async () => {
@@ -57,18 +58,16 @@ function story({ rebalances, advice }) {
 
 /** @param {GroupPage} group */
 function offsets({ partitions }) {
-  const { rows, pager } = paged(partitions, "page");
   return [
-    table("Offsets", rows, (row) => `${row.topic} ${row.partition}`, [
-      { head: "Topic", cell: (row) => link("topic", row.topic) },
-      { head: "Partition", cell: (row) => row.partition },
-      { head: "Lag", isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag, row.lagIsEstimate)] },
-      { head: "Time behind", isNumber: true, cell: lagAge },
-      { head: "Committed", isNumber: true, cell: (row) => count(row.committed) },
-      { head: "End", isNumber: true, cell: (row) => count(row.logEnd) },
-      { head: "Member", cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
-    ]),
-    pager,
+    wholeList("Offsets", partitions, (row) => `${row.topic} ${row.partition}`, [
+      { head: "Topic", sort: "topic", by: (row) => row.topic, cell: (row) => link("topic", row.topic) },
+      { head: "Partition", sort: "partition", by: (row) => row.partition, cell: (row) => row.partition },
+      { head: "Lag", sort: "lag", by: (row) => row.lag, isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag, row.lagIsEstimate)] },
+      { head: "Time behind", sort: "age", by: (row) => row.ageMs, isNumber: true, cell: lagAge },
+      { head: "Committed", sort: "committed", by: (row) => row.committed, isNumber: true, cell: (row) => count(row.committed) },
+      { head: "End", sort: "end", by: (row) => row.logEnd, isNumber: true, cell: (row) => count(row.logEnd) },
+      { head: "Member", sort: "member", by: (row) => row.member, isWide: true, cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
+    ], { name: "offsets", order: "topic" }),
   ];
 }
 
@@ -78,8 +77,8 @@ export function note(group, query) {
   loadPastLag(query);
 }
 
-/** @param {GroupPage} group @param {Fields} query */
-export function view(group, { name }) {
+/** @param {GroupPage} group @param {Fields} query @param {Welcome} welcome */
+export function view(group, { name }, welcome) {
   const facts = [
     counted(group.members.length, "member"),
     group.type === "consumer" && "consumer protocol",
@@ -91,8 +90,10 @@ export function view(group, { name }) {
   return [
     heading(named(name), [stateBadge(group.state), " ", visible(facts.filter(Boolean).join(" · "))],
       button("Offset history", () => location.assign(address("offset-history", { name }))),
-      group.may.includes("Read") && button("Reset offsets", () => resetOffsets(name, group)),
-      group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" })),
+      changes(welcome,
+        group.may.includes("Read") && button("Reset offsets", () => resetOffsets(name, group)),
+        group.may.includes("Delete") && button("Delete offsets", () => deleteOffsets(name, group), { class: "danger" }),
+        group.may.includes("Delete") && button("Delete group", () => remove(name), { class: "danger" }))),
     heldBackCard(group.heldBack),
     h("div.split", {},
       card("Partition assignment", picture(group)),

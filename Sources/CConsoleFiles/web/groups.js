@@ -5,7 +5,7 @@ import { h } from "./dom.js";
 import { count, counted, span, sum } from "./format.js";
 import { record, series, sparkline } from "./history.js";
 import { lagAge, lagMark, lagNotes } from "./picture.js";
-import { badge, choice, filter, heading, link, muted, pager, table } from "./widgets.js";
+import { badge, choice, filter, heading, link, list, muted } from "./widgets.js";
 
 /** @type {Fields} */
 const states = {
@@ -29,16 +29,15 @@ export const lagCell = (group, topic) => [lagMark(group.lag, group.lagIsEstimate
 
 /** @param {GroupsPage} page @param {string} empty */
 export const groupsTable = ({ groups, paging, ageMs, topic }, empty) => [
-  table("Groups", groups, (group) => group.name, [
-    { head: "Group", cell: (group) => link("group", group.name) },
-    { head: topic === undefined ? "Lag" : "Lag in this topic", isNumber: true, cell: (group) => lagCell(group, topic) },
+  list("Groups", groups, paging, (group) => group.name, [
+    { head: "Group", sort: "name", cell: (group) => link("group", group.name) },
+    { head: topic === undefined ? "Lag" : "Lag in this topic", sort: "lag", isNumber: true, cell: (group) => lagCell(group, topic) },
     { head: "Time behind", isNumber: true, cell: lagAge },
-    { head: "State", cell: (group) => stateBadge(group.state) },
-    { head: "Protocol", cell: (group) => muted(group.type) },
-    { head: "Members", isNumber: true, cell: (group) => count(group.members) },
-    { head: "Topics", cell: someTopics },
+    { head: "State", sort: "state", cell: (group) => stateBadge(group.state) },
+    { head: "Protocol", sort: "type", cell: (group) => muted(group.type) },
+    { head: "Members", sort: "members", isNumber: true, cell: (group) => count(group.members) },
+    { head: "Topics", sort: "topics", cell: someTopics },
   ], empty),
-  pager(paging),
   lagNotes(groups),
   ageMs > 5000 && h("p.muted", {}, `The rows are live. The list of groups and its order are ${span(ageMs)} old.`),
 ];
@@ -57,8 +56,7 @@ export function view(page, { search }) {
     h("div.card", {},
       h("div.filters", {},
         filter("Find a group"),
-        choice("State", "state", { "": "Any", ...Object.fromEntries(options) }),
-        choice("Order", "sort", { "": "Most lag first", name: "By name" })),
+        choice("State", "state", { "": "Any", ...Object.fromEntries(options) })),
       groupsTable(page, total ? "No group matches." : "There are no consumer groups that you are authorized to see."),
       !!search && !page.groups.some((group) => group.name === search) &&
         h("p.muted", {}, "Was it deleted? ", h("a", { href: address("offset-history", { name: search }) }, "Open its offset history"), ".")),

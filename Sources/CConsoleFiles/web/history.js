@@ -1,7 +1,7 @@
 // Figures over time, and their charts. The browser keeps what it was sent, so that the node has nothing to do while nobody looks.
 
 import { h } from "./dom.js";
-import { count, short, span, time } from "./format.js";
+import { count, short, size, span, time } from "./format.js";
 
 const keptMs = 30 * 60_000;
 /** At the limit the one goes that was not heard of for longest. */
@@ -60,15 +60,16 @@ export function sparkline(samples) {
 }
 
 /** @param {string} label @param {Sample[]} samples */
-export function chart(label, samples) {
+export function chart(label, samples, isBytes = false) {
   if (samples.length < 2) return h("p.empty.waiting", {}, "The chart begins with the next update.");
   const [first, last, most] = [samples[0], samples[samples.length - 1], peak(samples)];
-  const step = 2 * 10 ** Math.floor(Math.log10(Math.max(1, most / 2)));
+  const unit = isBytes ? 1024 ** Math.floor(Math.log2(Math.max(1, most)) / 10) : 1;
+  const step = 2 * unit * 10 ** Math.floor(Math.log10(Math.max(1, most / unit / 2)));
   const top = (Math.floor(most / step) + 1) * step;
   const words = `${label} went from ${count(first.value)} to ${count(last.value)} in ${span(last.at - first.at)}; at most ${count(most)}`;
   const clock = (/** @type {number} */ at) => (last.at - first.at > 12 * 3_600_000 ? time(at).slice(5, -3) : time(at).slice(-8));
   return h("div.chart", { role: "img", "aria-label": words, title: words },
-    h("div.values", {}, [top, top / 2, 0].map((value) => h("span", {}, short(value)))),
+    h("div.values", {}, [top, top / 2, 0].map((value) => h("span", {}, (isBytes ? size : short)(value)))),
     h("svg", canvas, h("path.grid", { d: "M0,0H100M0,50H100M0,100H100" }), curve(samples, top)),
     h("div.times", {}, [first.at, (first.at + last.at) / 2, last.at].map((at) => h("span", {}, clock(at)))));
 }

@@ -27,7 +27,7 @@ let watching = new AbortController();
 let isPaused = false;
 
 function bar() {
-  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", ...(welcome.hasRights ? ["Access"] : [])] : [];
+  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", "Access"] : [];
   const state = isPaused ? badge("warn", "Paused") : shown.problem ? badge("bad", "Not live") : badge("good", "Live");
   return [
     button("Skip to content", () => part("page").focus(), { class: "skip" }),
@@ -49,8 +49,7 @@ function render() {
     h("div", { role: "alert" }, problem && notice("bad", sentence(problem.message), view && " The data below is the last that was received.")),
     h("div.stack", {}, notes.map((note) => notice("warn", sentence(note)))),
     h("div.stack", { key: subject }, view ? view() : heading(section ?? "Martlet", !problem && "Loading…")),
-    welcome?.isAdmitted &&
-      h("p.footer", {}, `Martlet ${welcome.version}, seen through node ${welcome.node}.`, welcome.readOnly && ` Read-only: ${welcome.readOnly}.`),
+    welcome?.isAdmitted && h("p.footer", {}, `Martlet ${welcome.version}, seen through node ${welcome.node}.`),
   ]);
 }
 

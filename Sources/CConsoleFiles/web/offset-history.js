@@ -4,8 +4,8 @@ import { Problem, address, get, post } from "./api.js";
 import { h, redraw } from "./dom.js";
 import { counted, sentence, span, time, visible } from "./format.js";
 import { chart, series } from "./history.js";
-import { preview } from "./reset.js";
-import { ask, button, choice, field, heading, muted, named, pager, table } from "./widgets.js";
+import { askWithPreview, preview } from "./reset.js";
+import { button, changes, choice, field, heading, list, muted, named } from "./widgets.js";
 
 /** The past of the chart that was shown last.
  * @type {{subject: string, loadedAt: number, samples: Sample[], problem?: string} | undefined} */
@@ -52,50 +52,39 @@ function restore(name, entry) {
   const title = entry.isEvent ? `Undo entry ${entry.id}` : `Return to ${time(entry.atMs)}`;
   /** @type {Fields} */
   const target = entry.isEvent ? { id: String(entry.id) } : { at: new Date(entry.atMs).toJSON() };
-  let edits = 0;
-
-  function oninput() {
-    edits++;
-    show();
-  }
-
-  /** @param {PlannedOffset[]} [plan] */
-  function show(plan) {
-    const content = h("div.stack", { oninput },
+  /** @param {Fields} fields */
+  const query = ({ topic }) => ({ name, ...target, ...(topic ? { topic } : {}) });
+  askWithPreview(title, {
+    fields: () => [
       h("p", {}, sentence(`${entry.kind}: ${entry.summary}`)),
       field("Topic, or topic:0,1 for some of its partitions", { name: "topic", placeholder: "all partitions" }),
-      h("div", { role: "status" }, plan && preview(plan)));
-    ask(title, content, plan ? `Restore ${counted(plan.length, "offset")}` : "Preview", async ({ topic }) => {
-      const query = { name, ...target, ...(topic ? { topic } : {}) };
-      if (plan) return post("rewind-offsets", { query, plan });
-      const before = edits;
-      /** @type {PlannedOffset[]} */
-      const planned = await get("rewind-preview", query);
-      return edits === before ? show(planned) : undefined;
-    });
-  }
-  show();
+    ],
+    load: (fields) => /** @type {Promise<PlannedOffset[]>} */ (get("rewind-preview", query(fields))),
+    describe: preview,
+    verb: (plan) => `Restore ${counted(plan.length, "offset")}`,
+    apply: (plan, fields) => post("rewind-offsets", { query: query(fields), plan }),
+  });
 }
 
-/** @param {OffsetHistoryPage} page @param {Fields} query */
-export function view({ entries, paging, retentionMs, hasOffsets, isReadOnly }, { name }) {
+/** @param {OffsetHistoryPage} page @param {Fields} query @param {Welcome} welcome */
+export function view({ entries, paging, retentionMs, hasOffsets }, { name }, welcome) {
   const kept = retentionMs ? `Retained for ${span(retentionMs)}; the samples thin out with age.` : "The offset history is turned off.";
   /** @param {HistoryEntry} entry */
-  const action = (entry) => !isReadOnly && button(entry.isEvent ? "Undo" : "Return", () => restore(name, entry),
+  const action = (entry) => !welcome.readOnly && button(entry.isEvent ? "Undo" : "Return", () => restore(name, entry),
     { "aria-label": `${entry.isEvent ? "Undo" : "Return to"} entry ${entry.id}` });
   return [
     heading(["Offset history of ", named(name)], [kept, !hasOffsets && " The group has no offsets now."],
+      !!welcome.readOnly && changes(welcome),
       hasOffsets && button("Show the group", () => location.assign(address("group", { name })))),
     h("div.card", {},
       h("div.filters", {}, choice("Show", "show", { "": "All entries", changes: "Resets and deletions" })),
-      table("Offset history", entries, (entry) => String(entry.id), [
-        { head: "Entry", cell: (entry) => entry.id },
-        { head: "Time", cell: (entry) => time(entry.atMs) },
-        { head: "Kind", cell: (entry) => (entry.isEvent ? h("strong", {}, entry.kind) : entry.kind) },
-        { head: "Offsets", cell: (entry) => visible(entry.summary) },
-        { head: "By", cell: (entry) => muted(entry.author ? named(entry.author) : "–") },
-        { head: "Restore", cell: action },
-      ], "Nothing is on record."),
-      pager(paging)),
+      list("Offset history", entries, paging, (entry) => String(entry.id), [
+        { head: "Entry", sort: "entry", cell: (entry) => entry.id },
+        { head: "Time", sort: "time", cell: (entry) => time(entry.atMs) },
+        { head: "Kind", sort: "kind", cell: (entry) => (entry.isEvent ? h("strong", {}, entry.kind) : entry.kind) },
+        { head: "Offsets", isWide: true, cell: (entry) => visible(entry.summary) },
+        { head: "By", sort: "author", isWide: true, cell: (entry) => muted(entry.author ? named(entry.author) : "–") },
+        { head: "Restore", isAction: true, cell: action },
+      ], "Nothing is on record.")),
   ];
 }

@@ -35,37 +35,49 @@ export const preview = (plan) => table("Preview", plan, (row) => `${row.topic} $
   { head: "The group", cell: (row) => [effect(row), row.note && muted(` (${row.note})`)] },
 ]);
 
-/** @param {string} name @param {GroupPage} group */
-export function resetOffsets(name, group) {
-  const topics = [...new Set(group.partitions.map((row) => row.topic))];
-  let target = "earliest";
+/** A dialog whose button first loads a plan, and then carries it out. Any change of the form takes the plan away.
+ * @template Plan @param {string} title @param {Previewed<Plan>} steps */
+export function askWithPreview(title, { fields, load, describe, verb, apply }) {
   let edits = 0;
 
-  /** Any change of the form takes the preview away, also one that is still on its way. */
   function oninput() {
     edits++;
     show();
   }
 
-  /** @param {PlannedOffset[]} [plan] */
+  /** @param {Plan} [plan] */
   function show(plan) {
-    const amount = amounts[target];
-    const content = h("div.stack", { oninput },
-      group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
-      select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, targets),
-      amount && field(amount[0], { name: "at", required: true, ...amount[1] }),
-      field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all partitions with committed offsets" }),
-      h("datalist", { id: "topics" }, topics.map((value) => h("option", { value }))),
-      h("div", { role: "status" }, plan && preview(plan)));
-    ask("Reset offsets", content, plan ? `Reset ${counted(plan.length, "offset")}` : "Preview", async ({ to, at, topic }) => {
-      if (plan) return post("reset-offsets", { group: name, plan });
+    const content = [h("div.stack", { oninput }, fields()), h("div.stack", { role: "status" }, plan !== undefined && describe(plan))];
+    ask(title, content, plan === undefined ? "Preview" : verb(plan), async (values) => {
+      if (plan !== undefined) return apply(plan, values);
       const before = edits;
-      /** @type {PlannedOffset[]} */
-      const planned = await get(to === "commit" ? "rewind-preview" : "reset-preview", {
-        name, to, topic, at: to === "time" || to === "commit" ? new Date(at).toJSON() : at,
-      });
-      return edits === before ? show(planned) : undefined;
+      const loaded = await load(values);
+      return edits === before ? show(loaded) : undefined;
     });
   }
   show();
+}
+
+/** @param {string} name @param {GroupPage} group */
+export function resetOffsets(name, group) {
+  const topics = [...new Set(group.partitions.map((row) => row.topic))];
+  let target = "earliest";
+  askWithPreview("Reset offsets", {
+    fields() {
+      const amount = amounts[target];
+      return [
+        group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
+        select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, targets),
+        amount && field(amount[0], { name: "at", required: true, ...amount[1] }),
+        field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all partitions with committed offsets" }),
+        h("datalist", { id: "topics" }, topics.map((value) => h("option", { value }))),
+      ];
+    },
+    load: ({ to, at, topic }) => /** @type {Promise<PlannedOffset[]>} */ (get(to === "commit" ? "rewind-preview" : "reset-preview", {
+      name, to, topic, at: to === "time" || to === "commit" ? new Date(at).toJSON() : at,
+    })),
+    describe: preview,
+    verb: (plan) => `Reset ${counted(plan.length, "offset")}`,
+    apply: (plan) => post("reset-offsets", { group: name, plan }),
+  });
 }

@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { size, span } from "./format.js";
-import { badge, button, filter, muted, table } from "./widgets.js";
+import { badge, button, filter, muted, wholeList } from "./widgets.js";
 
 /** By Kafka's numbers (KIP-226).
  * @type {Record<number, string>} */
@@ -15,15 +15,26 @@ function inWords({ name, value }) {
   return name.endsWith(".ms") ? span(number) : name.endsWith(".bytes") ? size(number) : "";
 }
 
+/** @param {Setting} setting */
+const described = ({ name, meaning, hasEffect }) =>
+  [h("code", {}, name), " ", !hasEffect && badge("warn", "no effect"), meaning && h("p.meaning", {}, meaning)];
+
 /** @param {Setting[]} settings @param {Fields} query @param {(setting: Setting) => void} [edit] */
 export function settingsTable(settings, query, edit) {
-  const rows = settings.filter((setting) => setting.name.includes(query.search?.toLowerCase() ?? "")).sort((a, b) => a.source - b.source);
+  const wanted = query.search?.toLowerCase() ?? "";
+  const rows = settings.filter(({ name, meaning = "" }) => `${name} ${meaning}`.toLowerCase().includes(wanted));
   /** @type {Column<Setting>[]} */
   const columns = [
-    { head: "Name", cell: (setting) => h("code", {}, setting.name) },
+    { head: "Name", sort: "name", by: ({ name }) => name, cell: described },
     { head: "Value", cell: (setting) => [h("code", {}, setting.value ?? "–"), " ", muted(inWords(setting))] },
-    { head: "Source", cell: ({ source }) => (sources[source] ? badge("plain", sources[source]) : muted("default")) },
+    {
+      head: "Source", sort: "source", by: ({ source, hasEffect }) => 2 * source + Number(!hasEffect),
+      cell: ({ source }) => (sources[source] ? badge("plain", sources[source]) : muted("default")),
+    },
   ];
-  if (edit) columns.push({ head: "Change", cell: (setting) => button("Edit", () => edit(setting), { "aria-label": `Edit ${setting.name}` }) });
-  return [h("div.filters", {}, filter("Find a setting")), table("Settings", rows, (setting) => setting.name, columns)];
+  if (edit) columns.push({ head: "Change", isAction: true, cell: (setting) => button("Edit", () => edit(setting), { "aria-label": `Edit ${setting.name}` }) });
+  return [
+    h("div.filters", {}, filter("Find a setting")),
+    wholeList("Settings", rows, (setting) => setting.name, columns, { name: "settings", order: "source", size: Math.max(1, rows.length) }),
+  ];
 }

@@ -1,6 +1,7 @@
 // One topic: its records, partitions, groups and settings, and what can be done to it.
 
 import { Problem, address, post } from "./api.js";
+import { deleteRecords } from "./deletion.js";
 import { h } from "./dom.js";
 import { count, counted, size } from "./format.js";
 import { groupsTable, note as noteGroups } from "./groups.js";
@@ -8,7 +9,7 @@ import { record } from "./history.js";
 import { recordsTab } from "./records.js";
 import { settingsTable } from "./settings.js";
 import { health, optionalNumber, pairs, rate } from "./topics.js";
-import { ask, badge, button, field, figures, heading, named, pager, replicas, select, table, tabs } from "./widgets.js";
+import { ask, badge, button, changes, field, figures, heading, list, named, notice, replicas, select, tabs } from "./widgets.js";
 
 /** @param {TopicRow} topic */
 function produce({ name, partitions }) {
@@ -45,24 +46,30 @@ function remove(topic) {
 }
 
 /** @param {string} topic @param {Setting} setting */
-const configure = (topic, { name, value }) => ask(name, field("Value (leave empty for the default)", { name: "value", value }), "Save",
-  (fields) => post("configure-topic", { topic, name, value: fields.value || undefined }));
+function configure(topic, { name, value, meaning, allowed, hasEffect }) {
+  const content = [
+    !hasEffect && notice("warn", "This setting has no effect in Martlet. It is stored because Kafka's tools set it."),
+    h("p", {}, meaning, allowed && ` Allowed: ${allowed}.`),
+    field("Value (leave empty for the default)", { name: "value", value }),
+  ];
+  ask(name, content, "Save", (fields) => post("configure-topic", { topic, name, value: fields.value || undefined }));
+}
 
-/** @param {string} name @param {TopicPartition[]} partitions */
-const partitionsTable = (name, partitions) => table("Partitions", partitions, (row) => `${row.partition}`, [
-  { head: "Partition", cell: ({ partition }) => h("a", { href: address("topic", { name, partition }) }, partition) },
-  { head: "Leader", cell: ({ leader }) => (leader === undefined ? badge("bad", "none") : `Node ${leader}`) },
-  { head: "Replicas", cell: replicas },
-  { head: "First offset", isNumber: true, cell: (row) => count(row.start) },
-  { head: "Next offset", isNumber: true, cell: (row) => count(row.end) },
-  { head: "Size", isNumber: true, cell: (row) => size(row.bytes) },
-  { head: "Records/s", isNumber: true, cell: (row) => rate(`${name} ${row.partition}`) },
+/** @param {string} name @param {TopicPartition[]} partitions @param {Paging} paging */
+const partitionsTable = (name, partitions, paging) => list("Partitions", partitions, paging, (row) => `${row.partition}`, [
+  { head: "Partition", sort: "partition", cell: ({ partition }) => h("a", { href: address("topic", { name, partition }) }, partition) },
+  { head: "Leader", sort: "leader", cell: ({ leader }) => (leader === undefined ? badge("bad", "none") : `Node ${leader}`) },
+  { head: "Replicas", sort: "replicas", isCounted: true, cell: replicas },
+  { head: "First offset", sort: "start", isNumber: true, cell: (row) => count(row.start) },
+  { head: "Next offset", sort: "end", isNumber: true, cell: (row) => count(row.end) },
+  { head: "Size", sort: "size", isNumber: true, cell: (row) => size(row.bytes) },
+  { head: "Records/s", sort: "rate", isNumber: true, cell: (row) => rate(`${name} ${row.partition}`, row.rate) },
 ]);
 
 /** @param {TopicPage} page @param {Fields} query */
 function openTab(page, query) {
   const { topic, may, partitions, paging, groups, settings } = page;
-  if (partitions && paging) return [partitionsTable(topic.name, partitions), pager(paging)];
+  if (partitions && paging) return partitionsTable(topic.name, partitions, paging);
   if (groups) return groupsTable(groups, "No group consumes this topic or has committed offsets for it.");
   if (query.tab !== "settings") return recordsTab(page, query);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
@@ -75,14 +82,17 @@ export function note({ topic, partitions = [], groups }) {
   if (groups) noteGroups(groups);
 }
 
-/** @param {TopicPage} page @param {Fields} query */
-export function view(page, query) {
+/** @param {TopicPage} page @param {Fields} query @param {Welcome} welcome */
+export function view(page, query, welcome) {
   const { topic, may } = page;
   return [
     heading(named(topic.name), [health(topic), ` ${counted(topic.replicas, "replica")} of each partition`],
-      may.includes("Write") && button("Produce a record", () => produce(topic), { class: "primary" }),
-      may.includes("Alter") && button("Add partitions", () => grow(topic)),
-      may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" })),
+      changes(welcome,
+        may.includes("Write") && button("Produce a record", () => produce(topic), { class: "primary" }),
+        may.includes("Alter") && button("Add partitions", () => grow(topic)),
+        may.includes("AlterConfigs") && button("Configure", () => location.assign(address("topic", { name: topic.name, tab: "settings" }))),
+        may.includes("Delete") && button("Delete records", () => deleteRecords(topic), { class: "danger" }),
+        may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" }))),
     figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
     tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", settings: "Settings" }),
     h("div.card", { key: query.tab ?? "records" }, openTab(page, query)),

@@ -1,10 +1,10 @@
 // The list of topics.
 
-import { Problem, post } from "./api.js";
+import { Problem, address, post, route } from "./api.js";
 import { h } from "./dom.js";
 import { count, counted, short, size } from "./format.js";
 import { rates, record, sparkline } from "./history.js";
-import { ask, badge, button, choice, field, filter, heading, link, pager, table } from "./widgets.js";
+import { ask, badge, button, changes, field, filter, heading, link, list, muted } from "./widgets.js";
 
 /** @param {string} text Lines of NAME=VALUE. */
 export const pairs = (text) => text.split(/\r?\n/).filter((line) => line.trim()).map((line) => {
@@ -17,10 +17,21 @@ export const pairs = (text) => text.split(/\r?\n/).filter((line) => line.trim())
 export const optionalNumber = (text) => (text ? Number(text) : undefined);
 
 /** Records a second.
- * @param {string} name Of a topic, or of a topic and a partition. */
-export function rate(name) {
+ * @param {string} name Of a topic, or of a topic and a partition.
+ * @param {Rate} [measured] The node's figure. A list that is sorted by it shows it in place of the browser's. */
+export function rate(name, measured) {
   const samples = rates(`end ${name}`);
-  return [short(samples.at(-1)?.value), sparkline(samples)];
+  return [short(/^-?rate$/.test(route().query.sort) ? measured?.records : samples.at(-1)?.value), sparkline(samples)];
+}
+
+/** @param {TopicRow} topic */
+function readers({ name, groups = [], groupCount }) {
+  if (!groupCount) return muted(groupCount === 0 ? "none" : "–");
+  const more = groupCount - groups.length;
+  return [
+    groups.map((group, index) => [index > 0 && ", ", link("group", group)]),
+    more > 0 && [" ", h("a.muted", { href: address("topic", { name, tab: "groups" }) }, `and ${count(more)} more`)],
+  ];
 }
 
 /** @param {TopicRow} topic */
@@ -45,17 +56,18 @@ export function note({ topics }) {
 
 /** @param {TopicsPage} page @param {Fields} query @param {Welcome} welcome */
 export const view = ({ topics, paging }, query, welcome) => [
-  heading("Topics", counted(paging.total, "topic"), !welcome.readOnly && button("New topic", create, { class: "primary" })),
+  heading("Topics", counted(paging.total, "topic"), changes(welcome, button("New topic", create, { class: "primary" }))),
   h("div.card", {},
-    h("div.filters", {}, filter("Find a topic"), choice("Order", "sort", { "": "By name", size: "Largest first" })),
-    table("Topics", topics, (topic) => topic.name, [
-      { head: "Topic", cell: (topic) => link("topic", topic.name) },
-      { head: "Size", isNumber: true, cell: (topic) => size(topic.bytes) },
-      { head: "Records", isNumber: true, cell: (topic) => count(topic.records) },
-      { head: "Records/s", isNumber: true, cell: (topic) => rate(topic.name) },
-      { head: "Partitions", isNumber: true, cell: (topic) => count(topic.partitions) },
-      { head: "Replicas", isNumber: true, cell: (topic) => topic.replicas },
-      { head: "Health", cell: health },
-    ], query.search ? "No topic matches." : "There are no topics that you are authorized to see."),
-    pager(paging)),
+    h("div.filters", {}, filter("Find a topic")),
+    list("Topics", topics, paging, (topic) => topic.name, [
+      { head: "Topic", sort: "name", cell: (topic) => link("topic", topic.name) },
+      { head: "Size", sort: "size", isNumber: true, cell: (topic) => size(topic.bytes) },
+      { head: "Records", sort: "records", isNumber: true, cell: (topic) => count(topic.records) },
+      { head: "Records/s", sort: "rate", isNumber: true, cell: (topic) => rate(topic.name, topic.rate) },
+      { head: "Partitions", sort: "partitions", isNumber: true, cell: (topic) => count(topic.partitions) },
+      { head: "Replicas", sort: "replicas", isNumber: true, cell: (topic) => topic.replicas },
+      { head: "Cleanup", sort: "policy", cell: (topic) => topic.policy?.replace(",", ", ") ?? "–" },
+      { head: "Consumer groups", sort: "groups", isCounted: true, cell: readers },
+      { head: "Health", sort: "health", isCounted: true, cell: health },
+    ], query.search ? "No topic matches." : "There are no topics that you are authorized to see.")),
 ];

@@ -33,18 +33,31 @@ export const card = (title, ...content) => h("section.card", {}, h("h2", {}, tit
 export const figures = (values) =>
   h("dl.figures", {}, Object.entries(values).map(([label, value]) => h("div.card", {}, h("dt", {}, label), h("dd", {}, value))));
 
-/** @template Row @param {string} label @param {Row[]} rows @param {(row: Row) => string} key @param {Column<Row>[]} columns */
-export function table(label, rows, key, columns, empty = `No ${label.toLowerCase()}.`) {
-  if (!rows.length) return h("p.empty", {}, empty);
-  const heads = columns.map((column) => h("th", { scope: "col", class: column.isNumber && "number" }, column.head));
-  const lines = rows.map((row) =>
-    h("tr", { key: key(row) }, columns.map((column) => h("td", { class: column.isNumber && "number" }, column.cell(row)))));
-  return h("div.scroll", { tabindex: 0, role: "group", "aria-label": label },
-    h("table", { "aria-label": label }, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, lines)));
+/** The heading of a column, which sorts the list if the column has a `sort` name. Numbers are sorted with the largest first.
+ * @template Row @param {Column<Row>} column @param {Sorting} [sorting] */
+function columnHead({ head, sort, isNumber, isCounted }, sorting) {
+  const attributes = { scope: "col", class: isNumber && "number" };
+  if (!sort || !sorting) return h("th", attributes, head);
+  const direction = sorting.order === sort ? "ascending" : sorting.order === `-${sort}` && "descending";
+  const next = (direction ? direction === "ascending" : isNumber || isCounted) ? `-${sort}` : sort;
+  const onclick = () => location.replace(varied({ [sorting.orderKey]: next, [sorting.pageKey]: undefined }));
+  return h("th", { ...attributes, "aria-sort": direction }, button(head, onclick, { class: "sort" }));
 }
 
-/** @param {Paging} paging @param {string} key Of the page's number in the address. */
-export function pager({ size, total, page }, key = "page") {
+/** On a phone each row is a card, in which `data-label` names the cells.
+ * @template Row @param {string} label @param {Row[]} rows @param {(row: Row) => string} key @param {Column<Row>[]} columns
+ * @param {Sorting} [sorting] */
+export function table(label, rows, key, columns, empty = `No ${label.toLowerCase()}.`, sorting) {
+  if (!rows.length) return h("p.empty", {}, empty);
+  const lines = rows.map((row) => h("tr", { key: key(row) }, columns.map(({ head, cell, isNumber, isWide, isAction }) =>
+    h("td", { class: isNumber ? "number" : isAction ? "action" : isWide && "wide", "data-label": head }, cell(row)))));
+  return h("div.scroll", { tabindex: 0, role: "group", "aria-label": label },
+    h("table", { "aria-label": label },
+      h("thead", {}, h("tr", {}, columns.map((column) => columnHead(column, sorting)))), h("tbody", {}, lines)));
+}
+
+/** @param {{size: number, total: number, page: number}} paging @param {string} key Of the page's number in the address. */
+function pager({ size, total, page }, key) {
   const last = Math.min(total, (page + 1) * size);
   /** @param {number} to */
   const turn = (to) => () => location.assign(varied({ ...route().query, [key]: to }));
@@ -57,6 +70,34 @@ export function pager({ size, total, page }, key = "page") {
 export function paged(all, key, size = 50) {
   const page = Math.max(0, Math.min(parseInt(route().query[key]) || 0, Math.ceil(all.length / size) - 1));
   return { rows: all.slice(page * size, (page + 1) * size), pager: pager({ size, total: all.length, page }, key) };
+}
+
+/** One page of a list that the node sorts and cuts.
+ * @template Row @param {string} label @param {Row[]} rows @param {Paging} paging @param {(row: Row) => string} key
+ * @param {Column<Row>[]} columns @param {string} [empty] */
+export const list = (label, rows, paging, key, columns, empty) =>
+  [table(label, rows, key, columns, empty, { order: paging.sort, orderKey: "sort", pageKey: "page" }), pager(paging, "page")];
+
+/** A list that the browser has whole, and sorts by its columns' `by`. As on the node, unknown values come last.
+ * @template Row @param {string} label @param {Row[]} all @param {(row: Row) => string} key @param {Column<Row>[]} columns
+ * @param {{name: string, order: string, size?: number}} options The list's name in the address, and its order if the address has none. */
+export function wholeList(label, all, key, columns, { name, order, size }) {
+  const sorting = { order: route().query[`${name}-sort`] ?? order, orderKey: `${name}-sort`, pageKey: name };
+  const by = columns.find(({ sort }) => sort === sorting.order.replace(/^-/, ""))?.by ?? (() => 0);
+  const sign = sorting.order.startsWith("-") ? -1 : 1;
+  const sorted = [...all].sort((one, other) => {
+    const [a, b] = [by(one), by(other)];
+    return a === b ? 0 : a === undefined ? 1 : b === undefined ? -1 : a < b ? -sign : sign;
+  });
+  const { rows, pager } = paged(sorted, name, size);
+  return [table(label, rows, key, columns, undefined, sorting), pager];
+}
+
+/** The buttons that change something, or in their place why there are none.
+ * @param {Welcome} welcome @param {Content[]} buttons */
+export function changes({ readOnly }, ...buttons) {
+  if (!readOnly && buttons.some(Boolean)) return buttons;
+  return h("p.read-only", {}, h("strong", {}, "Read-only. "), sentence(readOnly ?? "your ACLs allow no changes here; an administrator can add them under Access"));
 }
 
 /** @param {Fields} labels By their name in the address; the first is open at first. */
@@ -134,7 +175,8 @@ export function dialog(title, ...content) {
  * @param {string} title @param {Content} content @param {string} verb
  * @param {(fields: Fields) => Promise<string | void>} action Returns what it has done; nothing keeps the dialog open. */
 export function ask(title, content, verb, action) {
-  dialog(title, form(content, [button("Cancel", closeDialog), h("button.primary", {}, verb)], async (fields) => {
+  const submit = h(verb.startsWith("Delete") ? "button.primary.danger" : "button.primary", {}, verb);
+  dialog(title, form(content, [button("Cancel", closeDialog), submit], async (fields) => {
     const done = await action(fields);
     if (!done) return;
     closeDialog();

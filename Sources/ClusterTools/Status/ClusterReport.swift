@@ -39,12 +39,12 @@ package struct ClusterReport: Encodable, Equatable {
 
     /// A partition that lacks a leader or an in-sync replica.
     package struct Partition: Encodable, Equatable {
-        var topic: String
-        var partition: Int32
-        var leader: Int32?
+        package var topic: String
+        package var partition: Int32
+        package var leader: Int32?
         var replicas: [Int32]
         /// Replicas that are not in sync.
-        var missing: [Int32]
+        package var missing: [Int32]
     }
 
     var clusterID: String?

@@ -7,6 +7,11 @@ extension ClusterView {
     /// Whether this view comes from a single-address listener, which presents the whole cluster as one broker.
     package var isSingleAddress: Bool { brokers.count == 1 && brokers[0].id == NodeID.singleAddress.rawValue }
 
+    /// The node that a log directory of such a broker belongs to. The broker names them as in `node-2:/var/lib/martlet`.
+    package static func node(ofSingleAddressDirectory path: String) -> Int32? {
+        Int32(path.trimmingPrefix("node-").prefix { $0 != ":" })
+    }
+
     /// The whole cluster, as the health verdict needs it: a single-address listener's broker does not hide what has no leader.
     static func surveyed(by client: KafkaClient) async throws(KafkaClientError) -> ClusterView {
         try await client.retrying { () async throws(KafkaClientError) in

@@ -14,7 +14,7 @@ package struct RecordDeletion: Sendable {
         case all
     }
 
-    package struct Partition: Encodable, Sendable {
+    package struct Partition: Codable, Sendable {
         package var topic: String
         package var partition: Int32
         /// The log start offset and the log end offset when the deletion was planned.
@@ -55,6 +55,13 @@ package struct RecordDeletion: Sendable {
             partitions.append(Partition(topic: place.topic, partition: place.partition, start: start, end: end, before: max(before, start)))
         }
         for topic in Set(places.map(\.topic)).sorted() { try await Self.requireDeletePolicy(topic, client) }
+    }
+
+    /// Continues with the ``partitions`` of an earlier plan, so that exactly the records of a preview are deleted.
+    package init(planned: [Partition]) {
+        partitions = planned.sorted { $0.place < $1.place }.map {
+            Partition(topic: $0.topic, partition: $0.partition, start: $0.start, end: $0.end, before: $0.before)
+        }
     }
 
     private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authorization
+import ClusterTools
 import KafkaClient
 import KafkaProtocol
 
@@ -75,7 +76,7 @@ struct ListRules: AsyncParsableCommand {
         let rules = try await cluster.withClient { client in
             var found: Set<AccessRule> = []
             for var filter in filters.isEmpty ? [RuleFilter()] : filters {
-                filter.principal = principal.map { Name(RuleOptions.principal($0)) }
+                filter.principal = principal.map { Name(RuleAdmin.principal($0)) }
                 found.formUnion(try await client.rules(filter))
             }
             return found.sorted()
@@ -121,17 +122,8 @@ struct RemoveRules: AsyncParsableCommand {
     @OptionGroup var options: RuleOptions
 
     func run() async throws {
-        let filters = try options.rules().map { rule in
-            var filter = RuleFilter()
-            (filter.type, filter.name, filter.names) = (
-                rule.resource.type, rule.resource.name, rule.resource.isPrefix ? .prefixed : .literal
-            )
-            (filter.principal, filter.host, filter.operation, filter.permission) = (
-                rule.principal, rule.host, rule.operation, rule.permission
-            )
-            return filter
-        }
-        let removed = try await cluster.withClient { client in try await client.removeRules(filters) }
+        let rules = try options.rules()
+        let removed = try await cluster.withClient { client in try await RuleAdmin.remove(rules, client) }
         guard !removed.isEmpty else { throw ValidationError("there is no such ACL: see martlet acls list") }
         for rule in removed { Console.line("removed: \(rule)") }
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Authorization
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 import KafkaProtocol
 import NodeConfig
@@ -44,7 +45,7 @@ struct ExplainAccess: AsyncParsableCommand {
 
     func run() async throws {
         guard let operation = AccessOperation(name: operation) else { return }
-        let who = Name(RuleOptions.principal(principal))
+        let who = Name(RuleAdmin.principal(principal))
         let (rules, settings) = try await cluster.withClient { client in (try await client.rules(), try await client.authorizerSettings()) }
         let lines = resources.patterns.map { resource in
             let explanation = AccessRule.explanation(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 import KafkaProtocol
 import NodeConfig
@@ -45,15 +46,10 @@ struct QuotaOptions: ParsableArguments {
         }
     }
 
-    /// Quotas name a user without the `User:` prefix that ACLs have.
-    private static func name(_ principal: String) -> String {
-        principal.hasPrefix("User:") ? String(principal.dropFirst(5)) : principal
-    }
-
     var entity: QuotaEntity {
         func part(_ name: String?, _ isDefault: Bool) -> QuotaEntity.Part? { name.map { .init($0) } ?? (isDefault ? .default : nil) }
         return QuotaEntity(
-            user: part(principal.map(Self.name), principalDefaults), clientID: part(clientId, clientDefaults), address: part(ip, ipDefaults)
+            user: part(principal.map(RuleAdmin.user), principalDefaults), clientID: part(clientId, clientDefaults), address: part(ip, ipDefaults)
         )
     }
 }
@@ -135,14 +131,11 @@ struct SetQuotas: AsyncParsableCommand {
     }
 
     private static func value(_ quota: KeyValue) throws -> Double? {
-        let known = Quota.allCases.map(\.rawValue)
-        guard known.contains(quota.key) else {
-            throw ValidationError("\(quota.key) is not a quota: expected one of \(known.joined(separator: ", "))")
+        do throws(KafkaClientError) {
+            return try QuotaAdmin.value(quota.value, of: quota.key)
+        } catch {
+            throw ValidationError("\(error)")
         }
-        guard let value = Double(quota.value) ?? ByteSize(quota.value).map({ Double($0.bytes) }) else {
-            throw ValidationError("\(quota.key)=\(quota.value): expected a number, or a size such as 10MiB")
-        }
-        return value
     }
 }
 
@@ -163,13 +156,7 @@ struct RemoveQuotas: AsyncParsableCommand {
 
     func run() async throws {
         let (entity, named) = (options.entity, quotas)
-        let removed = try await cluster.withClient { client in
-            let present = (try await client.quotas()).first { $0.entity == entity }?.quotas.keys.sorted() ?? []
-            let removed = named.isEmpty ? present : present.filter(named.contains)
-            guard !removed.isEmpty else { return removed }
-            try await client.setQuotas(of: entity, Dictionary(uniqueKeysWithValues: removed.map { ($0, nil) }))
-            return removed
-        }
+        let removed = try await cluster.withClient { client in try await QuotaAdmin.remove(named, of: entity, client) }
         guard !removed.isEmpty else { throw ValidationError("\(entity) has no such quota: see martlet quotas list") }
         for name in removed { Console.line("removed: \(entity): \(name)") }
     }

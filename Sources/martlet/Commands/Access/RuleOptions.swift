@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authorization
+import ClusterTools
 import KafkaProtocol
 
 /// The options that select the resources of ACLs.
@@ -59,28 +60,16 @@ struct RuleOptions: ParsableArguments {
     func rules() throws -> [AccessRule] {
         var rules: Set<AccessRule> = []
         for pattern in resources.patterns {
-            for operation in try Self.parse(allow) + usual(on: pattern.type) { rules.insert(rule(.allow, operation, pattern)) }
+            let usual = RuleAdmin.usualOperations(on: pattern.type, producer: producer, consumer: consumer)
+            for operation in try Self.parse(allow) + usual { rules.insert(rule(.allow, operation, pattern)) }
             for operation in try Self.parse(deny) { rules.insert(rule(.deny, operation, pattern)) }
         }
         return rules.sorted()
     }
 
     private func rule(_ permission: Permission, _ operation: AccessOperation, _ pattern: ResourcePattern) -> AccessRule {
-        AccessRule(permission, operation, on: pattern, to: Self.principal(principal), from: host)
+        AccessRule(permission, operation, on: pattern, to: RuleAdmin.principal(principal), from: host)
     }
-
-    /// The operations that a producer or consumer needs on this type of resource.
-    private func usual(on type: ResourceType) -> [AccessOperation] {
-        switch type {
-        case .topic: (producer ? [.write, .create] : []) + (consumer ? [.read] : [])
-        case .group: consumer ? [.read] : []
-        case .transactionalID: producer ? [.write] : []
-        default: []
-        }
-    }
-
-    /// Adds the `User:` prefix if it is missing. The name itself may contain a colon.
-    static func principal(_ text: String) -> String { text.hasPrefix("User:") ? text : "User:\(text)" }
 
     private static func parse(_ text: String?) throws -> [AccessOperation] {
         try (text ?? "").split(separator: ",").map { part in

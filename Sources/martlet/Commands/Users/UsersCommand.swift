@@ -1,7 +1,7 @@
 import ArgumentParser
 import Authentication
+import ClusterTools
 import KafkaClient
-import KafkaProtocol
 
 struct UsersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -65,14 +65,13 @@ struct SetUser: AsyncParsableCommand {
 
     @Option(help: "Set the password for this mechanism only. Default: SCRAM-SHA-512 and SCRAM-SHA-256.") var only: ScramMechanism?
 
-    @Option(help: "Hash iterations, 4096 to 16384. More iterations slow down both password guessing and authentication.") var iterations:
-        Int32 =
-            4096
+    @Option(help: "Hash iterations, 4096 to 16384. More iterations slow down both password guessing and authentication.") var iterations =
+        UserAdmin.iterations
 
     func run() async throws {
         let password = try Password.ask("New password for \(name)")
         try await cluster.withClient { client in
-            try await client.setPassword(password, of: name, only.map { [$0] } ?? [.sha512, .sha256], iterations: iterations)
+            try await client.setPassword(password, of: name, only.map { [$0] } ?? UserAdmin.mechanisms, iterations: iterations)
         }
         Console.line("password set for \(name)")
     }
@@ -94,10 +93,7 @@ struct DeleteUser: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            guard let user = try await client.users().first(where: { $0.name.hasSameBytes(as: name) }) else {
-                throw ValidationError("there is no user \(name)")
-            }
-            for (mechanism, _) in user.mechanisms { try await client.deletePassword(of: name, mechanism) }
+            guard try await UserAdmin.delete(name, client) else { throw ValidationError("there is no user \(name)") }
         }
         Console.line("\(name) deleted")
     }

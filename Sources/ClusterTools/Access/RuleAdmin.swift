@@ -1,0 +1,37 @@
+package import Authorization
+package import KafkaClient
+import KafkaProtocol
+
+/// What `martlet acls` and the console do with ACLs.
+package enum RuleAdmin {
+    private static let userPrefix = "User:"
+
+    /// Adds the `User:` prefix if it is missing. The name itself may contain a colon.
+    package static func principal(_ text: String) -> String { text.hasPrefix(userPrefix) ? text : userPrefix + text }
+
+    /// Removes the `User:` prefix, if there is one. Quotas name a user without it.
+    package static func user(of principal: String) -> String { String(principal.trimmingPrefix(userPrefix)) }
+
+    /// The operations that a producer or consumer needs on this type of resource.
+    package static func usualOperations(on type: ResourceType, producer: Bool, consumer: Bool) -> [AccessOperation] {
+        switch type {
+        case .topic: (producer ? [.write, .create] : []) + (consumer ? [.read] : [])
+        case .group: consumer ? [.read] : []
+        case .transactionalID: producer ? [.write] : []
+        default: []
+        }
+    }
+
+    /// Deletes exactly these ACLs, and none that merely covers the same resources.
+    /// - Returns: those that existed.
+    package static func remove(_ rules: [AccessRule], _ client: KafkaClient) async throws(KafkaClientError) -> [AccessRule] {
+        let filters = rules.map { rule in
+            var filter = RuleFilter()
+            (filter.type, filter.name, filter.names) = (rule.resource.type, rule.resource.name, rule.resource.names)
+            (filter.principal, filter.host) = (rule.principal, rule.host)
+            (filter.operation, filter.permission) = (rule.operation, rule.permission)
+            return filter
+        }
+        return try await client.removeRules(filters)
+    }
+}

@@ -1,0 +1,34 @@
+import ClusterMetadata
+import KafkaMessages
+import NodeConfig
+
+/// A setting of a topic or a node, with its entry in the reference.
+struct SettingRow: Encodable {
+    var name: String
+    /// Nil if the setting has no value, or is a secret.
+    var value: String?
+    /// Kafka's number for the config source (KIP-226).
+    var source: Int8
+    var meaning: String?
+    var allowed: String?
+    /// False if Martlet only stores the setting, because Kafka's tools set it.
+    var hasEffect = true
+
+    private static let reference = Dictionary(
+        SettingTable.sections().flatMap(\.settings).flatMap { entry in ([entry.name] + entry.alsoCalled).map { ($0, entry.meaning) } }
+    ) { first, _ in first }
+
+    init(ofTopic config: DescribeConfigsResponse.DescribeConfigsResourceResult) {
+        self.init(config, TopicConfigs.definition(config.name)?.config)
+    }
+
+    init(ofNode config: DescribeConfigsResponse.DescribeConfigsResourceResult) {
+        self.init(config, BrokerConfigs.definition(config.name))
+        meaning = meaning ?? Self.reference[config.name] ?? config.documentation
+    }
+
+    private init(_ config: DescribeConfigsResponse.DescribeConfigsResourceResult, _ definition: ConfigDefinition?) {
+        (name, value, source) = (config.name, config.value, config.configSource)
+        (meaning, allowed, hasEffect) = (definition?.documentation, definition?.allowed, definition?.effect != .stored)
+    }
+}
