@@ -1,4 +1,4 @@
-"""What the web console costs a browser and a node with 10,000 groups: `python measure_console.py [SECONDS]`.
+"""What the web console costs a browser and a node with 2,000 topics and 10,000 groups: `python measure_console.py [SECONDS]`.
 
 Prints the bytes and the time of the first page, and the node's share of a core with each page open for so many seconds, and with none.
 """
@@ -41,6 +41,7 @@ def load(page: Page, node: Node, view: str) -> None:
         until("the page is drawn", lambda: page.evaluate("window.drawn"))
         times.append(page.evaluate("window.drawn"))
     files = page.evaluate("performance.getEntries().filter((entry) => entry.transferSize).map((entry) => [new URL(entry.name).pathname, entry.transferSize])")
+    files = list(dict(files).items())
     api, began = Api(node), time.monotonic()
     assert all(ask(node, path)[0] == 200 for path, _ in files)
     size = len(api.call(view)) + sum(size for _, size in files)
@@ -55,12 +56,19 @@ def cost(what: str, node: Node, page: Page, seconds: float) -> None:
 
 def measure(node: Node, browser: Browser, seconds: float) -> None:
     node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "50000", "--lists", "1")
+    node.martlet("topics", "create", *(f"topic-{number}" for number in range(2000)), "--partitions", "1")
     page = browser.new_page()
     page.add_init_script(WATCH)
     cost("before anybody looks", node, page, seconds)
     api, began = Api(node), time.monotonic()
+    api.get("cluster")
+    tell("the first request for the first page", ms=1000 * (time.monotonic() - began))
+    began = time.monotonic()
     group = api.get("groups")["groups"][0]["name"]
     tell("counting all groups", ms=1000 * (time.monotonic() - began))
+    began = time.monotonic()
+    api.get("activity")
+    tell("sampling all partitions", ms=1000 * (time.monotonic() - began))
     for view in ("cluster", "groups"):
         load(page, node, view)
     for view, query in (("cluster", {}), ("groups", {}), ("group", {"name": group})):

@@ -3,6 +3,7 @@
 import json
 import re
 from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe
@@ -13,7 +14,9 @@ from harness.cluster import Cluster
 from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press
 from harness.flow import Flow
 from harness.node import NODES, Node
+from harness.records import fresh
 from harness.waiting import DEADLINE, until
+from harness.wire import Wire
 
 pytestmark = pytest.mark.computes(seconds=100)
 
@@ -106,15 +109,19 @@ def rows(page: Page, table: str) -> Locator:
     return page.get_by_role("table", name=table, exact=True).locator("tbody tr")
 
 
+def check_width(page: Page) -> None:
+    assert page.evaluate("[...document.querySelectorAll('html, dialog, .scroll, .tabs')].filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.ariaLabel)") == []
+
+
 def check_access(page: Page, name: str) -> None:
-    """axe finds nothing on a desk in the light, nor on a telephone in the dark, where nothing is wider than the screen."""
+    """axe finds nothing on a desk in the light, nor on a telephone in the dark, where nothing is past the edge of the screen."""
     for scheme, width in (("dark", 375), ("light", 1280)):
         page.emulate_media(color_scheme=scheme)
         page.set_viewport_size({"width": width, "height": 800})
         photograph(page, f"{name}-{scheme}")
         found = Axe().run(page, options={"preload": False, "resultTypes": ["violations"]})
         assert found.violations_count == 0, found.generate_report()
-        assert page.evaluate("document.documentElement.scrollWidth") <= width
+        check_width(page)
 
 
 def test_a_browser_is_led_to_the_console_whose_first_page_is_small(page: Page, cluster: Cluster) -> None:
@@ -129,11 +136,16 @@ def test_a_browser_is_led_to_the_console_whose_first_page_is_small(page: Page, c
     expect(page.get_by_text("All is well.")).to_be_visible()
     for number in (1, 2, 3):
         expect(page.get_by_role("region", name=f"Node {number}")).to_contain_text(re.compile(r"Up.*Disk.* of .*iB.*Records in memory.* of .*iB"))
+    expect(page.get_by_role("list", name="Groups with the most lag").get_by_role("listitem").first).to_contain_text(re.compile("audit.*3,000"))
     assert all(answer.url.startswith(origin) and "default-src 'none'" in answer.headers["content-security-policy"] for answer in answers)
-    assert 10_000 < sum(int(answer.headers.get("content-length", 0)) for answer in answers) < 80_000
+    # The stream of updates has no length, and later requests for the activity are updates too.
+    sizes = {answer.url: int(answer.headers.get("content-length", 0)) for answer in answers}
+    assert 10_000 < sum(sizes.values()) + len(Api(cluster.nodes[0], token=TOKEN).call("cluster")) < 100_000
+    expect(page.locator(".gauge:has(progress)", has_text=re.compile("Replicas|Partitions"))).to_have_count(0)
     check_access(page, "cluster")
     page.get_by_role("link", name="Node 2").click()
     expect(rows(page, "Settings").filter(has_text="node.id")).to_contain_text("2")
+    expect(rows(page, "Settings").filter(has_text="num.io.threads").first).to_contain_text("no effect")
 
 
 def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster: Cluster) -> None:
@@ -284,7 +296,12 @@ def test_a_search_is_given_up_for_the_next(page: Page, cluster: Cluster) -> None
 def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluster: Cluster) -> None:
     node, dialog = cluster.nodes[0], page.get_by_role("dialog")
     visit(page, cluster, "topics")
-    expect(rows(page, "Topics").filter(has_text="orders")).to_contain_text(re.compile("KiB3,600"))
+    expect(rows(page, "Topics").filter(has_text="orders")).to_contain_text(re.compile("KiB3,600.*deleteaudit"))
+    press(page, "Records")
+    expect(rows(page, "Topics").first).to_contain_text("orders")
+    press(page, "Records")
+    expect(rows(page, "Topics").last).to_contain_text("orders")
+    expect(page.locator("th[aria-sort=ascending]")).to_have_text("Records")
     photograph(page, "topics")
     press(page, "New topic")
     dialog.get_by_label("Name").fill("no spaces")
@@ -304,13 +321,21 @@ def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluste
     flow = Flow(cluster.address, "notes", 1)
     try:
         expect(page.locator(".figures div", has_text="Records/s")).to_contain_text(re.compile("[1-9]"))
+        page.get_by_role("link", name="Cluster").click()
+        expect(page.get_by_role("list", name="Busiest topics")).to_contain_text(re.compile(r"notes[\d.]+k? records/s[\d.]+ \w*B/s"))
+        page.get_by_role("list", name="Busiest topics").get_by_role("link", name="notes").click()
     finally:
         flow.stop()
     page.get_by_role("link", name="Settings").click()
     press(page, "Edit retention.ms")
     dialog.get_by_label("Value").fill("259200000")
     press(page, "Save")
-    expect(rows(page, "Settings").first).to_contain_text("retention.ms259200000 3 days")
+    expect(rows(page, "Settings").first).to_contain_text(re.compile(r"retention.ms \w.*\.259200000 3 days"))
+    expect(rows(page, "Settings").first).not_to_contain_text("no effect")
+    press(page, "Name")
+    press(page, "Name")
+    expect(rows(page, "Settings").first).to_contain_text("unclean.leader.election.enable")
+    expect(rows(page, "Settings").filter(has_text="flush.messages")).to_contain_text("no effect")
     photograph(page, "settings")
     page.get_by_role("link", name="Partitions").click()
     press(page, "Add partitions")
@@ -352,7 +377,7 @@ def test_the_keyboard_keeps_its_place_while_the_page_changes(page: Page, cluster
     check_access(page, "groups")
     page.keyboard.type("/keys-")
     expect(names).to_have_text(["keys-a", "keys-b"])
-    for _ in ("state", "order", "table", "keys-a", "its topic", "keys-b"):
+    for _ in ("state", "table", *"Group Lag State Protocol Members Topics".split(), "keys-a", "its topic", "keys-b"):
         page.keyboard.press("Tab")
     commit(cluster, "keys-a", {0: 3})
     expect(names).to_have_text(["keys-b", "keys-a"])
@@ -395,6 +420,7 @@ def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[
     page.get_by_role("link", name="news").click()
     expect(page.get_by_text("a record of news")).to_be_visible()
     expect(page.get_by_role("button", name=re.compile("Produce|Delete"))).to_have_count(0)
+    expect(page.get_by_text("Your ACLs allow no changes here")).to_be_visible()
     page.goto(address(node, "topic", name="salaries"))
     expect(page.get_by_text("TOPIC_AUTHORIZATION_FAILED")).to_be_visible()
     page.get_by_role("link", name="Access").click()
@@ -404,7 +430,133 @@ def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[
     expect(rows(page, "Users")).to_contain_text(["alice", "root"])
     page.get_by_role("link", name="ACLs").click()
     expect(rows(page, "ACLs")).to_contain_text(["User:aliceAllowReadtopic news", "User:aliceAllowDescribetopic salaries"])
-    photograph(page, "rules")
+    edit_access(page, node)
+
+
+def edit_access(page: Page, node: Node) -> None:
+    """A super user on the ACLs tab creates and deletes ACLs, a quota and a user, as the commands then show."""
+    dialog = page.get_by_role("dialog")
+
+    def listed(command: str) -> list[dict[str, Any]]:
+        return json.loads(node.martlet(command, "list", "--output", "json"))
+
+    def submit(fields: dict[str, str], button: str) -> None:
+        for label, text in fields.items():
+            dialog.get_by_label(label, exact=True).fill(text)
+        dialog.get_by_role("button", name=button, exact=True).click()
+
+    press(page, "New ACL")
+    dialog.get_by_label("Names match").select_option("prefix")
+    photograph(page, "new-acl")
+    submit({"User": "bob", "Topic": "news", "Group": "readers"}, "Add")
+    expect(rows(page, "ACLs").filter(has_text="bob")).to_contain_text(["AllowReadtopic news...", "AllowReadgroup readers..."])
+    press(page, "New ACL")
+    dialog.get_by_label("Purpose").select_option("single")
+    dialog.get_by_label("Permission").select_option("deny")
+    dialog.get_by_label("Resource type").select_option("cluster")
+    dialog.get_by_label("Operation", exact=True).select_option("Alter")
+    submit({"User": "bob"}, "Add")
+    expect(rows(page, "ACLs")).to_have_count(5)
+    check_access(page, "rules")
+    press(page, "Delete allow Read on topic news... to User:bob")
+    submit({}, "Delete")
+    expect(rows(page, "ACLs")).to_have_count(4)
+    assert [(rule["permission"], rule["operation"], rule["resource"]) for rule in listed("acls") if rule["principal"] == "User:bob"] == [
+        ("allow", "Read", "readers"), ("deny", "Alter", "kafka-cluster"),
+    ]
+
+    page.get_by_role("link", name="Quotas").click()
+    press(page, "New quota")
+    submit({"User": "bob", "producer_byte_rate": "fast"}, "Save")
+    expect(dialog.get_by_role("alert")).to_contain_text("expected a number, or a size")
+    submit({"producer_byte_rate": "10 MiB", "request_percentage": "50"}, "Save")
+    press(page, "Edit quotas of user bob")
+    expect(dialog.get_by_label("producer_byte_rate")).to_have_value("10MiB")
+    photograph(page, "edit-quota")
+    submit({"request_percentage": "", "consumer_byte_rate": "2048"}, "Save")
+    expect(rows(page, "Quotas")).to_contain_text(["user bob10 MiB/s2 KiB/s–"])
+    assert listed("quotas") == [{"entity": {"user": "bob"}, "quotas": {"producer_byte_rate": 10 << 20, "consumer_byte_rate": 2048}}]
+    photograph(page, "quotas")
+    press(page, "Delete quotas of user bob")
+    submit({}, "Delete")
+    expect(page.get_by_text("No quotas.")).to_be_visible()
+
+    page.get_by_role("link", name="Users").click()
+    press(page, "New user")
+    submit({"User": "alice", "Password": "first one", "Repeat the password": "first one"}, "Create")
+    expect(dialog.get_by_role("alert")).to_contain_text("already exists")
+    submit({"User": "bob"}, "Create")
+    press(page, "Change password of bob")
+    submit({"Password": "second one", "Repeat the password": "second one"}, "Save")
+    expect(page.get_by_text("Changed the password of user bob.")).to_be_visible()
+    Api(node).call("login", {"user": "bob", "password": "first one"}, status=401)
+    assert Api(node, user="bob", password="second one").get("session")["user"] == "bob"
+    press(page, "Delete bob")
+    submit({}, "Delete")
+    expect(rows(page, "Users")).to_have_count(2)
+    assert [user["user"] for user in listed("users")] == ["alice", "root"]
+    assert node.says("console: root deleted user bob") and not node.says("second one")
+
+
+def test_a_read_only_console_says_so_and_fits_a_phone(page: Page, martlet: Node) -> None:
+    topic = fresh("a-topic-whose-name-is-much-longer-than-the-screen-of-any-phone-is-wide")
+    martlet.martlet("topics", "create", topic, "--partitions", "2")
+    with Producer({"bootstrap.servers": martlet.address}) as producer:
+        producer.produce(topic, "v" * 300, "k" * 100, 0)
+    with Wire(martlet.host, martlet.port) as wire:
+        assert wire.commit(topic, topic, {0: 0}) == [0]
+    page.set_viewport_size({"width": 360, "height": 800})
+    for table, view, query in [
+        ("Topics", "topics", {"search": topic}),
+        ("Records", "topic", {"name": topic}),
+        ("Partitions", "topic", {"name": topic, "tab": "partitions"}),
+        ("Settings", "topic", {"name": topic, "tab": "settings"}),
+        ("Offsets", "group", {"name": topic}),
+    ]:
+        page.goto(address(martlet, view, **query))
+        expect(rows(page, table).first).to_be_visible()
+        expect(page.locator(".heading")).to_contain_text(re.compile("Read-only. To make changes, set admin.token and console.listener=PLAINTEXT"))
+        expect(page.get_by_role("button", name=re.compile("New|Produce a|Delete|Edit|Reset"))).to_have_count(0)
+        photograph(page, f"phone-{table}")
+        check_width(page)
+
+
+def test_records_and_offsets_are_deleted_as_the_preview_has_shown(page: Page, cluster: Cluster) -> None:
+    node, dialog, api = cluster.nodes[0], page.get_by_role("dialog"), Api(cluster.nodes[0], token=TOKEN)
+    node.martlet("topics", "create", "drafts", "--partitions", "2")
+    for number in range(3):
+        api.post("produce", topic="drafts", partition=number % 2, value="old")
+    visit(page, cluster, "topic", name="drafts")
+    press(page, "Delete records")
+    dialog.get_by_role("combobox").select_option("all")
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_have_text(["drafts-0202", "drafts-1101"])
+    api.post("produce", topic="drafts", partition=0, value="after the preview")
+    press(page, "Delete 3 records")
+    expect(dialog.get_by_role("alert")).to_contain_text("nothing was deleted")
+    dialog.get_by_label("Type the topic's name").fill("drafts")
+    photograph(page, "delete-records")
+    press(page, "Delete 3 records")
+    expect(page.get_by_text("Deleted the records of drafts-0 before offset 2, drafts-1 before offset 1.")).to_be_visible()
+    assert node.martlet("consume", "drafts") == "after the preview\n"
+
+    commit(cluster, "editors", {0: 2, 1: 1}, "drafts")
+    commit(cluster, "editors", {0: 7})
+    visit(page, cluster, "group", name="editors")
+    press(page, "Delete offsets")
+    dialog.get_by_label("Topic").fill("drafts")
+    press(page, "Preview")
+    expect(rows(page, "Preview")).to_have_count(2)
+    commit(cluster, "editors", {0: 3}, "drafts")
+    press(page, "Delete 2 offsets")
+    expect(dialog.get_by_role("alert")).to_contain_text("changed since the preview")
+    dialog.get_by_label("Topic").fill("drafts:0,1")
+    press(page, "Preview")
+    press(page, "Delete 2 offsets")
+    expect(rows(page, "Offsets")).to_contain_text(["orders"])
+    expect(rows(page, "Offsets")).to_have_count(1)
+    assert cluster.committed("editors", "drafts", [0, 1]) == {0: -1, 1: -1}
+    node.martlet("topics", "delete", "drafts")
 
 
 def test_open_pages_follow_the_death_and_return_of_nodes(page: Page, cluster: Cluster) -> None:

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import json
 import pathlib
 import random
 from collections.abc import Callable
@@ -25,6 +26,7 @@ pytestmark = pytest.mark.computes
 
 NewNode = Callable[..., Node]
 RIGHTS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:root;User:ANONYMOUS"}
+CHANGES = ("delete-records", "delete-offsets", "set-password", "delete-user", "add-acls", "delete-acl", "set-quotas", "delete-quotas")
 
 
 def all_records(api: Api, query: dict[str, object]) -> list[dict[str, Any]]:
@@ -47,6 +49,10 @@ def test_the_program_has_each_file_as_it_is_in_the_sources(martlet: Node) -> Non
 def test_without_a_login_nothing_is_changed_and_other_sites_get_nothing(martlet: Node) -> None:
     api = Api(martlet)
     assert "admin.token" in api.call("create-topic", {"topic": "never"}, status=403)
+    for change in CHANGES:
+        api.call(change, {}, status=403)
+        api.call(change, {}, {"Content-Type": "text/plain"}, status=415)
+        api.call(change, status=404)
     api.call("login", {"token": "any"}, status=401)
     assert "not known as other.test" in api.call("topics", headers={"Host": "other.test:9095"}, status=403)
     for host in ("localhost:1", "[::1]:1"):
@@ -101,6 +107,12 @@ def test_bad_requests_are_told_their_cause(new_node: NewNode) -> None:
         ("produce", {"topic": "t", "partition": "x"}, 400, "partition cannot be read"),
         ("produce", {"topic": "t", "value": "x" * 2**20}, 413, "at most 1048576 bytes"),
         ("reset-offsets", {"group": "g", "plan": [{"topic": "t", "partition": 0, "committed": 4, "new": 0}]}, 400, "since the preview"),
+        ("delete-records-preview?name=t&before=offset&at=9", None, 400, "past the end"),
+        ("delete-records", {"topic": "t", "topicID": "of an earlier topic", "partitions": []}, 400, "not the topic of the preview"),
+        ("delete-user", {"user": "none"}, 404, "no user none"),
+        ("set-password", {"user": "none", "password": "x", "isNew": False}, 404, "no user none"),
+        ("set-quotas", {"entity": {"parts": [{"type": "user"}]}, "values": {"speed": "1"}}, 400, "speed is not a quota"),
+        ("delete-quotas", {"entity": {"parts": [{"type": "planet"}]}}, 400, "not a type of quota entity"),
         ("abort-transaction", {"id": "none", "startedAtMs": 1}, 400, "already ended"),
     ]:
         assert cause in api.call(path, body, status=status)
@@ -136,6 +148,11 @@ def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Call
     until("every node knows the rule", lambda: alice.open("records?name=t").status == 200)
     for change in ("produce", "delete-topic", "delete-group", "reset-offsets"):
         alice.call(change, {"topic": "t", "group": "g", "plan": []}, status=403)
+    rule = {"principal": "User:alice", "allows": True, "operation": "Read", "type": "topic", "name": "t", "isPrefix": False, "host": "*"}
+    everything = {**root.get("delete-records-preview", name="t"), "group": "g", "plan": [], "user": "root", "password": "x", "isNew": False}
+    everything |= {"rule": rule, "rules": [rule], "entity": {"parts": [{"type": "user"}]}, "values": {"producer_byte_rate": "1"}}
+    for change in CHANGES:
+        assert "AUTHORIZATION_FAILED" in alice.call(change, everything, status=403), change
     node.martlet("acls", "add", "alice", "--deny", "read", "--topic", "t", "--host", "127.0.0.2")
     assert "depend on the client's address" in alice.call("records?name=t", status=403)
     assert "records" not in alice.get("topic", name="t", **{"from": "live"})
@@ -249,6 +266,34 @@ def test_a_quota_makes_pages_shorter_and_hides_no_record(new_node: NewNode) -> N
         assert [record["offset"] for record in all_records(api, {"name": "t", "from": start})] == list(range(30))[::step]
 
 
+def test_a_list_is_sorted_as_a_whole_before_it_is_cut_into_pages(new_node: NewNode) -> None:
+    node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
+    api = Api(node, token=TOKEN)
+    node.martlet("topics", "create", *(f"t{number:02}" for number in range(52)), "--partitions", "1")
+    api.post("create-topic", topic="wide", partitions=52, settings=[{"name": "cleanup.policy", "value": "compact"}])
+    api.post("produce", topic="t51", value="x" * 1000)
+    for _ in range(2):
+        api.post("produce", topic="wide", partition=51, key="k")
+    with Wire(node.host, node.port) as wire:
+        assert wire.commit("a", "wide", {51: 1}) + wire.commit("a", "t51", {0: 0}) + wire.commit("b", "wide", {51: 0}) == [0] * 3
+
+    def first(sort: str, page: int = 0) -> dict[str, Any]:
+        return api.get("topics", sort=sort, page=page)["topics"][0]
+
+    until("the groups are counted", lambda: first("-groups")["groups"] == ["a", "b"])
+    assert [first(sort)["name"] for sort in ("name", "-name", "-size", "-records", "-partitions", "policy")] == ["t00", "wide", "t51", "wide", "wide", "wide"]
+    assert (first("-name", page=1)["name"], first("name")["policy"], first("policy")["policy"]) == ("t02", "delete", "compact")
+    assert api.get("topic", name="wide", tab="partitions", sort="-end")["partitions"][0]["partition"] == 51
+    assert [group["name"] for group in api.get("topic", name="wide", tab="groups")["groups"]["groups"]] == ["b", "a"], "by the lag in this topic"
+
+    def is_busiest() -> bool:
+        api.post("produce", topic="t50", value="x" * 1000)
+        row = first("-rate")
+        return row["name"] == "t50" and 1000 < row["rate"]["bytes"] / row["rate"]["records"] < 1100
+
+    until("the topic that receives records is first", is_busiest)
+
+
 def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node: NewNode) -> None:
     node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     node.martlet("bench", "groups", "--members", "0", "--offset-groups", "10000", "--offsets", "10000", "--lists", "1")
@@ -263,4 +308,7 @@ def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node:
     assert (slow["name"], slow["lag"], slow["members"]) == ("the-slow-one", 1, 0)
     for found in (api.get("groups", search="SLOW"), api.get("groups", sort="name", page=200), api.get("topic", name="t", tab="groups")["groups"]):
         assert found["groups"] == [{**slow, "ageMs": ANY}]
+    assert api.get("groups", sort="-name")["groups"][0]["name"] == "the-slow-one"
+    activity = api.call("activity")
+    assert len(activity) < 2000 and (json.loads(activity)["lagging"][0]["name"], json.loads(activity)["groupCount"]) == ("the-slow-one", 10_001)
     assert api.get("groups", state="Stable")["groups"] == []
