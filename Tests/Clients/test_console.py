@@ -495,7 +495,7 @@ def edit_access(page: Page, node: Node) -> None:
     submit({}, "Delete")
     expect(rows(page, "Users")).to_have_count(2)
     assert [user["user"] for user in listed("users")] == ["alice", "root"]
-    assert node.says("console: root deleted user bob") and not node.says("second one")
+    assert node.says("console: root deleted user bob") and "second one" not in node.log.read_text()
 
 
 def test_a_read_only_console_says_so_and_fits_a_phone(page: Page, martlet: Node) -> None:
