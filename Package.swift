@@ -198,7 +198,8 @@ let package = Package(
         module(
             "WebConsole",
             [
-                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas", "ClusterHealth",
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
+                "ClusterHealth",
                 "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
                 "ClusterTools", bytes, logging,
             ], flags: settingsUnoptimised),

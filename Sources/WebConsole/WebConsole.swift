@@ -170,7 +170,8 @@ package actor WebConsole {
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
         let missing = (access.token == nil ? ["admin.token"] : []) + (listenerSetting.map { [$0] } ?? [])
-        let how = (missing.isEmpty ? "" : "set \(missing.joined(separator: " and ")), restart the node, and ") + "log in with the admin token"
+        let how =
+            (missing.isEmpty ? "" : "set \(missing.joined(separator: " and ")), restart the node, and ") + "log in with the admin token"
         return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
     }
 

@@ -17,7 +17,8 @@ package enum QuotaAdmin {
 
     /// Removes the named quotas of an entity, or all of them if none is named.
     /// - Returns: the names of those that existed, sorted.
-    package static func remove(_ names: [String], of entity: QuotaEntity, _ client: KafkaClient) async throws(KafkaClientError) -> [String] {
+    package static func remove(_ names: [String], of entity: QuotaEntity, _ client: KafkaClient) async throws(KafkaClientError) -> [String]
+    {
         let present = try await client.quotas().first { $0.entity == entity }?.quotas.keys.sorted() ?? []
         let removed = names.isEmpty ? present : present.filter(names.contains)
         if !removed.isEmpty { try await client.setQuotas(of: entity, Dictionary(uniqueKeysWithValues: removed.map { ($0, nil) })) }
