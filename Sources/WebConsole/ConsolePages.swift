@@ -22,10 +22,10 @@ struct ConsolePages: Sendable {
         case "offset-history": try await offsetHistory()
         case "past-lag": try await pastLag()
         case "rewind-preview": try await rewindPreview()
-        case "delete-records-preview": try await recordDeletionPreview()
-        case "delete-offsets-preview": try await offsetDeletionPreview()
+        case "delete-records-preview": try await RecordDeletionChange.preview(query, client)
+        case "delete-offsets-preview": try await OffsetDeletionChange.preview(query, client)
         case "transactions": try await transactions()
-        case "access": try await access()
+        case "access": try await AccessLists(pages: self).page()
         default: throw ConsoleProblem(.notFound, "the console has no page \(name)")
         }
     }

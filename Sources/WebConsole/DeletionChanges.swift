@@ -11,6 +11,19 @@ struct RecordDeletionChange: ConsoleChange, Encodable {
     var topicID: String
     var partitions: [RecordDeletion.Partition]
 
+    static func preview(_ query: ConsoleQuery, _ client: KafkaClient) async throws -> RecordDeletionChange {
+        let bound: RecordDeletion.Bound =
+            switch try query.choice("before", of: "all", "offset", "time") {
+            case "offset": .offset(try query.number("at"))
+            case "time": .time(try query.time("at"))
+            default: .all
+            }
+        let topic = try await client.topic(query.text("name"))
+        let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
+        let deletion = try await RecordDeletion(of: places, before: bound, client)
+        return RecordDeletionChange(topic: topic.name, topicID: "\(topic.id)", partitions: deletion.partitions)
+    }
+
     func make(_ client: KafkaClient) async throws -> String {
         guard "\(try await client.topic(topic).id)" == topicID, partitions.allSatisfy({ $0.topic == topic }) else {
             throw ConsoleProblem(.badRequest, "topic \(topic) is not the topic of the preview: preview again")
@@ -32,6 +45,10 @@ struct OffsetDeletionChange: ConsoleChange {
     var topic: String
     var plan: [PlannedOffset]
 
+    static func preview(_ query: ConsoleQuery, _ client: KafkaClient) async throws -> [PlannedOffset] {
+        try await OffsetDeletion(of: query.text("name"), topics: [ConsoleQuery.selection(query.text("topic"))], client).plan
+    }
+
     func make(_ client: KafkaClient) async throws -> String {
         let deletion = try await OffsetDeletion(of: group, topics: [ConsoleQuery.selection(topic)], client)
         guard deletion.plan == plan else {
@@ -39,24 +56,5 @@ struct OffsetDeletionChange: ConsoleChange {
         }
         try await deletion.apply(client)
         return "deleted \(plan.count == 1 ? "an offset" : "\(plan.count) offsets") of group \(group) for topic \(topic)"
-    }
-}
-
-extension ConsolePages {
-    func recordDeletionPreview() async throws -> RecordDeletionChange {
-        let bound: RecordDeletion.Bound =
-            switch try query.choice("before", of: "all", "offset", "time") {
-            case "offset": .offset(try query.number("at"))
-            case "time": .time(try query.time("at"))
-            default: .all
-            }
-        let topic = try await client.topic(query.text("name"))
-        let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
-        let deletion = try await RecordDeletion(of: places, before: bound, client)
-        return RecordDeletionChange(topic: topic.name, topicID: "\(topic.id)", partitions: deletion.partitions)
-    }
-
-    func offsetDeletionPreview() async throws -> [PlannedOffset] {
-        try await OffsetDeletion(of: query.text("name"), topics: [ConsoleQuery.selection(query.text("topic"))], client).plan
     }
 }

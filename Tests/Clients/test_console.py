@@ -110,7 +110,8 @@ def rows(page: Page, table: str) -> Locator:
 
 
 def check_width(page: Page) -> None:
-    assert page.evaluate("[...document.querySelectorAll('html, dialog, .scroll, .tabs')].filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.ariaLabel)") == []
+    boxes = page.locator("html, dialog, .scroll, .tabs")
+    assert boxes.evaluate_all("(all) => all.filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.ariaLabel ?? box.tagName)") == []
 
 
 def check_access(page: Page, name: str) -> None:

@@ -6,9 +6,13 @@ import KafkaMessages
 import KafkaProtocol
 import Quotas
 
-// Users, ACLs and quotas.
+/// Builds the Access page: users, ACLs and quotas.
+struct AccessLists {
+    let pages: ConsolePages
 
-extension ConsolePages {
+    private var client: KafkaClient { pages.client }
+    private var query: ConsoleQuery { pages.query }
+
     struct AccessPage: Encodable {
         struct User: Encodable {
             var name: String
@@ -40,7 +44,7 @@ extension ConsolePages {
         var operations: [String: [String]]?
     }
 
-    func access() async throws -> AccessPage {
+    func page() async throws -> AccessPage {
         let tab = try query.choice("tab", of: "users", "rules", "quotas")
         let needle = Needle(query["search"] ?? "")
         var page: AccessPage
@@ -53,12 +57,13 @@ extension ConsolePages {
         } catch let error as KafkaClientError where error.code == .clusterAuthorizationFailed || error.code == .securityDisabled {
             return AccessPage(refusal: "\(error)")
         }
-        let may = try await allowed {
+        let may = try await pages.allowed {
             let request = DescribeClusterRequest.with { $0.includeClusterAuthorizedOperations = true }
             return try await client.send(request, to: .any).clusterAuthorizedOperations
         }
         // Without Describe on the cluster, a user is not told its operations. It can still have AlterConfigs, which quotas need.
-        page.mayChange = guest.readOnly == nil && (tab == "quotas" ? may.isEmpty || may.contains("AlterConfigs") : may.contains("Alter"))
+        let isAllowed = tab == "quotas" ? may.isEmpty || may.contains("AlterConfigs") : may.contains("Alter")
+        page.mayChange = pages.guest.readOnly == nil && isAllowed
         return page
     }
 
