@@ -90,6 +90,7 @@ let package = Package(
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
+        module("RecordFormats", [protobuf]),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
@@ -155,7 +156,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -179,7 +180,7 @@ let package = Package(
             ]),
         module(
             "Bench", ["Environment", "GroupAssignment", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
-        module("Browsing", ["KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
+        module("Browsing", ["RecordFormats", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes]),
 
         // The program
         module(
@@ -193,15 +194,14 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
-                "Authentication", "Authorization", "Quotas",
+                "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
-                "ClusterHealth",
-                "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
-                "ClusterTools", bytes, logging,
+                "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "ClusterTools", "RecordFormats", bytes, logging,
             ], flags: settingsUnoptimised),
         module(
             "NodeServer",
@@ -216,7 +216,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment",
+                "HTTPFetch", "GroupAssignment", "RecordFormats",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -238,6 +238,7 @@ let package = Package(
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
+        tests("RecordFormatsTests", ["RecordFormats", "Environment"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
         tests("AuthenticationTests", ["Authentication", "Environment"]),
         tests("EnvironmentTests", ["Environment"]),
@@ -304,7 +305,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "AdminHandlers",
-    "PeerCalls", "GroupAssignment",
+    "PeerCalls", "GroupAssignment", "RecordFormats",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -66,12 +66,12 @@ const partitionsTable = (name, partitions, paging) => list("Partitions", partiti
   { head: "Records/s", sort: "rate", isNumber: true, cell: (row) => rate(`${name} ${row.partition}`, row.rate) },
 ]);
 
-/** @param {TopicPage} page @param {Fields} query */
-function openTab(page, query) {
+/** @param {TopicPage} page @param {Fields} query @param {Welcome} welcome */
+function openTab(page, query, welcome) {
   const { topic, may, partitions, paging, groups, settings } = page;
   if (partitions && paging) return partitionsTable(topic.name, partitions, paging);
   if (groups) return groupsTable(groups, "No group consumes this topic or has committed offsets for it.");
-  if (query.tab !== "settings") return recordsTab(page, query);
+  if (query.tab !== "settings") return recordsTab(page, query, welcome);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
 }
 
@@ -95,6 +95,6 @@ export function view(page, query, welcome) {
         may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" }))),
     figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
     tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", settings: "Settings" }),
-    h("div.card", { key: query.tab ?? "records" }, openTab(page, query)),
+    h("div.card", { key: query.tab ?? "records" }, openTab(page, query, welcome)),
   ];
 }

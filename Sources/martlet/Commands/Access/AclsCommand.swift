@@ -17,7 +17,7 @@ struct AclsCommand: ParsableCommand {
               martlet acls explain alice read --topic orders
               martlet acls refused
             """,
-        subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self])
+        subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self], aliases: ["acl"])
 }
 
 /// An ACL in JSON output.
@@ -65,7 +65,7 @@ struct ListRules: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Only the ACLs of this principal.", valueName: "name")) var principal: String?
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
         let filters = resources.patterns.map { pattern in

@@ -18,7 +18,7 @@ struct QuotasCommand: ParsableCommand {
               martlet quotas remove --principal alice
               martlet quotas throttled
             """,
-        subcommands: [ListQuotas.self, SetQuotas.self, RemoveQuotas.self, ThrottledClients.self])
+        subcommands: [ListQuotas.self, SetQuotas.self, RemoveQuotas.self, ThrottledClients.self], aliases: ["quota"])
 }
 
 /// The options that select the entity to which a quota applies.
@@ -66,7 +66,7 @@ struct ListQuotas: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var entity: [String: String?]

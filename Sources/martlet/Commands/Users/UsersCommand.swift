@@ -15,7 +15,7 @@ struct UsersCommand: ParsableCommand {
               martlet users list
               martlet users delete alice
             """,
-        subcommands: [ListUsers.self, SetUser.self, DeleteUser.self])
+        subcommands: [ListUsers.self, SetUser.self, DeleteUser.self], aliases: ["user"])
 }
 
 struct ListUsers: AsyncParsableCommand {
@@ -30,7 +30,7 @@ struct ListUsers: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     private struct Line: Encodable {
         var user: String
