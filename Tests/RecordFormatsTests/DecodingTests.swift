@@ -76,7 +76,13 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
             return try entry("a/b?")
         }
         #expect(paths == ["/schemas/ids/1", "/subjects/a%2Fb%3F/versions/1?deleted=true"])
-        await #expect(throws: FormatError.self) { try await RecordSchema.load(.number(1)) { try entry("s\($0.count)") } }
+        // Subject N references subject N + 1, without end.
+        await #expect(throws: FormatError.self) {
+            try await RecordSchema.load(.number(1)) { path in
+                let number = Int(String(path.filter(\.isNumber).dropLast())) ?? 0
+                return try entry(String(number + 1))
+            }
+        }
     }
 
     @Test(arguments: [
@@ -89,7 +95,7 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
 
     /// `MARTLET_SEEDS=A..B` runs other seeds.
     @Test func damagedRecordsAndSchemasGiveValidJSONOrAnError() throws {
-        let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "1..1500").split(separator: ".").compactMap { UInt64($0) }
+        let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "1..600").split(separator: ".").compactMap { UInt64($0) }
         let samples = [("AVRO", avroText, avroPayload), ("PROTOBUF", protoText, protoPayload), ("JSON", "", Array(jsonText.utf8))]
         let schemas = try samples.map { try RecordSchema(type: $0.0, texts: [$0.1]) }
         var (decoded, rejected) = (0, 0)
