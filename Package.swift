@@ -194,13 +194,13 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
-                "HTTPFetch", "RecordFormats", nioHTTP1,
+                "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
             [
-                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
-                "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
+                "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
                 "ClusterTools", "RecordFormats", bytes, logging,
             ], flags: settingsUnoptimised),
         module(

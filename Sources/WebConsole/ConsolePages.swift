@@ -11,6 +11,7 @@ struct ConsolePages: Sendable {
     func page(_ name: String) async throws -> any Encodable {
         switch name {
         case "cluster": try await cluster()
+        case "activity": try await activity()
         case "node": try await node()
         case "topics": try await topics()
         case "topic": try await topic()
@@ -21,8 +22,10 @@ struct ConsolePages: Sendable {
         case "offset-history": try await offsetHistory()
         case "past-lag": try await pastLag()
         case "rewind-preview": try await rewindPreview()
+        case "delete-records-preview": try await RecordDeletionChange.preview(query, client)
+        case "delete-offsets-preview": try await OffsetDeletionChange.preview(query, client)
         case "transactions": try await transactions()
-        case "access": try await access()
+        case "access": try await AccessLists(pages: self).page()
         default: throw ConsoleProblem(.notFound, "the console has no page \(name)")
         }
     }
