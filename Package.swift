@@ -200,7 +200,8 @@ let package = Package(
             "WebConsole",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
-                "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing", "NodeConfig",
+                "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing",
+                "NodeConfig",
                 "ClusterTools", "RecordFormats", bytes, logging,
             ], flags: settingsUnoptimised),
         module(
@@ -279,7 +280,8 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
-                "Browsing", "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes, logging,
+                "Browsing", "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes,
+                logging,
             ]),
         tests(
             "SimulatorTests",

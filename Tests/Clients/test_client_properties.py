@@ -28,6 +28,7 @@ sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule require
     username="alice" \
     password=" \\"\u00e4\\\\b=#; ";
 request.timeout.ms=20000
+ssl.client.auth=required
 """
 
 

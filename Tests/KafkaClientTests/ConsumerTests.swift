@@ -27,7 +27,9 @@ struct ConsumerTests {
             marker(at: 4, of: 2, .abort(coordinatorEpoch: 0)), batch(at: 5, of: 2, "b"), marker(at: 6, of: 2, .commit(coordinatorEpoch: 0)),
         ]
         var reader = PartitionReader(place, at: 1)
-        try reader.read(ByteBuffer(bytes: log.flatMap(\.readableBytesView)), aborted: [.with { ($0.producerId, $0.firstOffset) = (2, 2) }], batchBytesMax: 1000)
+        try reader.read(
+            ByteBuffer(bytes: log.flatMap(\.readableBytesView)), aborted: [.with { ($0.producerId, $0.firstOffset) = (2, 2) }],
+            batchBytesMax: 1000)
         let first = reader.take(1).map(\.text)
         #expect(first == ["a"] && reader.position == 5)
         let rest = reader.take(9).map(\.text)

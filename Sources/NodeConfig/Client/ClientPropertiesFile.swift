@@ -20,7 +20,7 @@ package struct ClientPropertiesFile {
     /// TLS settings that can be ignored safely. A store's content shows its type, and the newest common version of TLS is always used.
     private static let harmless: Set<String> = [
         protocolKey, "ssl.keystore.type", "ssl.truststore.type", "ssl.protocol", "ssl.keymanager.algorithm", "ssl.trustmanager.algorithm",
-        "ssl.secure.random.implementation",
+        "ssl.secure.random.implementation", "ssl.client.auth",
     ]
 
     /// Settings that would change which records a command reads, and the flags that replace them.

@@ -25,7 +25,8 @@ struct InputStreamFile {
         var contents = ByteBuffer()
         while contents.writeBytes(try file.read()) > 0 {
             guard contents.readableBytes <= LineSplitter.recordBytesMax else {
-                throw KafkaClientError.invalid("\(file.name) is too large for a record: it has more than \(LineSplitter.recordBytesMax) bytes")
+                throw KafkaClientError.invalid(
+                    "\(file.name) is too large for a record: it has more than \(LineSplitter.recordBytesMax) bytes")
             }
         }
         return contents
