@@ -1,23 +1,27 @@
 package import KafkaClient
 package import NIOCore
 
-// The loops that `martlet consume` runs for every record. They are here because the commands are not optimised.
-extension ArraySlice<ConsumerRecord> {
+/// The loops that `martlet consume` runs for every record. They are here because the commands are not optimised.
+package enum RecordRuns {
     /// The first records, up to one of another partition.
-    package var firstRun: Self {
-        let place = first?.partition
-        return prefix { $0.partition == place }
+    package static func firstRun(of records: ArraySlice<ConsumerRecord>) -> ArraySlice<ConsumerRecord> {
+        let place = records.first?.partition
+        return records.prefix { $0.partition == place }
     }
 
-    /// The records whose offsets are at least `start` and below `end`. All must be of one partition.
-    package func between(_ start: Int64, _ end: Int64) -> Self { drop { $0.offset < start }.prefix { $0.offset < end } }
+    /// The records of one partition whose offsets are at least `start` and below `end`.
+    package static func part(of run: ArraySlice<ConsumerRecord>, from start: Int64, to end: Int64) -> ArraySlice<ConsumerRecord> {
+        run.drop { $0.offset < start }.prefix { $0.offset < end }
+    }
 
-    package var valueBytes: Int { reduce(0) { $0 + ($1.value?.readableBytes ?? 0) } }
+    package static func valueBytes(of records: ArraySlice<ConsumerRecord>) -> Int {
+        records.reduce(0) { $0 + ($1.value?.readableBytes ?? 0) }
+    }
 
     /// Each value followed by a newline. Null is empty.
-    package var valueLines: ByteBuffer {
-        var lines = ByteBufferAllocator().buffer(capacity: valueBytes + count)
-        for record in self {
+    package static func valueLines(of records: ArraySlice<ConsumerRecord>) -> ByteBuffer {
+        var lines = ByteBufferAllocator().buffer(capacity: valueBytes(of: records) + records.count)
+        for record in records {
             if let value = record.value { lines.writeImmutableBuffer(value) }
             lines.writeInteger(UInt8(ascii: "\n"))
         }

@@ -90,7 +90,7 @@ final class RangeReader {
             }
             keep(polled, in: &gathered, follows: follows)
             count += polled.count
-            bytes += polled[...].valueBytes
+            bytes += RecordRuns.valueBytes(of: polled[...])
             positions.merge(await consumer.positions) { $1 }
             for place in unfinished {
                 guard let range = ranges[place], let position = positions[place], position >= range.end else { continue }
@@ -105,10 +105,10 @@ final class RangeReader {
     private func keep(_ polled: [ConsumerRecord], in gathered: inout [TopicPartition: [ConsumerRecord]], follows: Bool) {
         var rest = polled[...]
         while let place = rest.first?.partition {
-            let run = rest.firstRun
+            let run = RecordRuns.firstRun(of: rest)
             rest.removeFirst(run.count)
             guard let range = ranges[place] else { continue }
-            let wanted = run.between(range.start, follows ? .max : range.end)
+            let wanted = RecordRuns.part(of: run, from: range.start, to: follows ? .max : range.end)
             if !wanted.isEmpty { gathered[place, default: []] += wanted }
         }
     }

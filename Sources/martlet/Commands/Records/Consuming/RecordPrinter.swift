@@ -74,7 +74,7 @@ final class RecordPrinter {
         var output = OutputBuffer(endsOnFailure: false)
         do {
             if case .values = layout, decoding.isOff, !isTerminal {
-                output.append(records.valueLines)
+                output.append(RecordRuns.valueLines(of: records))
             } else {
                 for record in records { try write(try await prepare(record), to: &output) }
             }
