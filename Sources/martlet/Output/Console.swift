@@ -37,7 +37,9 @@ enum Console {
     }
 
     /// Writes all bytes, or ends the program.
-    static func write(_ bytes: Data) { failure(writing: bytes)?.endProgram() }
+    static func write(_ bytes: Data) {
+        if let failure = Self.failure(writing: bytes) { failure.endProgram() }
+    }
 
     /// Writes all bytes, for a command that must clean up before it ends. Nil if that succeeds.
     static func failure(writing bytes: Data) -> Failure? {

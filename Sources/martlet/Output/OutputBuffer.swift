@@ -44,7 +44,7 @@ struct OutputBuffer {
     mutating func flush() {
         guard bytes.readableBytes > 0 else { return }
         failure = failure ?? Console.failure(writing: Data(bytes.readableBytesView))
-        if endsOnFailure { failure?.endProgram() }
+        if endsOnFailure, let failure { failure.endProgram() }
         bytes.clear()
     }
 
