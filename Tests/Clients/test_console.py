@@ -109,6 +109,10 @@ def rows(page: Page, table: str) -> Locator:
     return page.get_by_role("table", name=table, exact=True).locator("tbody tr")
 
 
+def setting(page: Page, name: str) -> Locator:
+    return rows(page, "Settings").filter(has=page.get_by_text(name, exact=True))
+
+
 def check_width(page: Page) -> None:
     boxes = page.locator("html, dialog, .scroll, .tabs")
     assert boxes.evaluate_all("(all) => all.filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.ariaLabel ?? box.tagName)") == []
@@ -145,8 +149,8 @@ def test_a_browser_is_led_to_the_console_whose_first_page_is_small(page: Page, c
     expect(page.locator(".gauge:has(progress)", has_text=re.compile("Replicas|Partitions"))).to_have_count(0)
     check_access(page, "cluster")
     page.get_by_role("link", name="Node 2").click()
-    expect(rows(page, "Settings").filter(has_text="node.id")).to_contain_text("2")
-    expect(rows(page, "Settings").filter(has_text="num.io.threads").first).to_contain_text("no effect")
+    expect(setting(page, "node.id").locator("td").nth(1)).to_contain_text("2")
+    expect(setting(page, "num.io.threads")).to_contain_text("no effect")
 
 
 def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster: Cluster) -> None:
@@ -336,7 +340,7 @@ def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluste
     press(page, "Name")
     press(page, "Name")
     expect(rows(page, "Settings").first).to_contain_text("unclean.leader.election.enable")
-    expect(rows(page, "Settings").filter(has_text="flush.messages")).to_contain_text("no effect")
+    expect(setting(page, "flush.messages")).to_contain_text("no effect")
     photograph(page, "settings")
     page.get_by_role("link", name="Partitions").click()
     press(page, "Add partitions")
@@ -347,7 +351,7 @@ def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluste
     expect(dialog.get_by_role("alert")).to_contain_text("nothing was deleted")
     dialog.get_by_role("textbox").fill("notes")
     press(page, "Delete")
-    expect(rows(page, "Topics").get_by_role("link")).to_have_text(["ledger", "odd", "orders"])
+    expect(rows(page, "Topics").locator("td:first-child")).to_have_text(["ledger", "odd", "orders"])
 
 
 def test_what_clients_have_named_stays_text(page: Page, cluster: Cluster) -> None:
@@ -455,7 +459,7 @@ def edit_access(page: Page, node: Node) -> None:
     dialog.get_by_label("Purpose").select_option("single")
     dialog.get_by_label("Permission").select_option("deny")
     dialog.get_by_label("Resource type").select_option("cluster")
-    dialog.get_by_label("Operation", exact=True).select_option("Alter")
+    dialog.get_by_role("combobox", name="Operation", exact=True).select_option("Alter")
     submit({"User": "bob"}, "Add")
     expect(rows(page, "ACLs")).to_have_count(5)
     check_access(page, "rules")
