@@ -121,11 +121,12 @@ final class PeerHub {
     func drain(_ socket: PeerSocket) {
         guard let node = socket.peer?.voter.node, let lane = socket.lane else { return }
         let key = PeerOutbox.Key(node: node, lane: lane)
-        if open[key] === socket { drain(socket, key) }
+        // NIO calls this from within a flush, and goes on writing for as long as it gets more bytes.
+        if open[key] === socket { drain(socket, key, hasSent: true) }
     }
 
-    private func drain(_ socket: PeerSocket, _ key: PeerOutbox.Key) {
-        var hasSent = false
+    private func drain(_ socket: PeerSocket, _ key: PeerOutbox.Key, hasSent: Bool = false) {
+        var hasSent = hasSent
         while socket.isWritable {
             let frames = outbox.take(key, bytesMax: limits.socketBytesMax)
             if frames.isEmpty { break }

@@ -68,6 +68,39 @@ import Testing
         for peer in [first, second] { try await peer.mesh.stop() }
     }
 
+    /// Each frame fills the socket's buffer, so NIO asks for the next one from within its flush.
+    @Test func aVoteInterruptsForwardedBytesThatAreBeingSent() async throws {
+        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
+        let loop = Mutex<(any EventLoop)?>(nil)
+        let vote = Mutex<(@Sendable () -> Void)?>(nil)
+        let sizes = Mutex<[Int]>([])
+        let first = try await TestPeer(1) { configuration in
+            (configuration.features, configuration.limits.socketBytesMax) = (features, 4096)
+            configuration.started = { started in loop.withLock { $0 = started } }
+            configuration.secure = { channel, _, _ in
+                let observer = WriteObserver { bytes in
+                    guard bytes >= 1000 else { return }
+                    sizes.withLock { $0.append(bytes) }
+                    vote.withLock { $0.take() }?()
+                }
+                try channel.pipeline.syncOperations.addHandler(observer)
+            }
+        }
+        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
+        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
+        try await second.wait(for: "the forwarding connection") { heard in
+            first.say(0..<1, .forwarding, to: second.node)
+            return !heard.numbers.isEmpty
+        }
+        vote.withLock { $0 = { first.say(0..<1, .control, bytes: 1000, to: second.node) } }
+        let started = loop.withLock { $0 }
+        try await #require(started).submit { first.say(1..<9, .forwarding, bytes: 8000, to: second.node) }.get()
+        try await second.wait(for: "all frames") { $0.bytes == 65_000 }
+        let written = sizes.withLock { $0 }
+        #expect(written.firstIndex { $0 < 8000 } == 1)
+        for peer in [first, second] { try await peer.mesh.stop() }
+    }
+
     @Test func heldFramesLeaveInOrderWhenTheyAreReleased() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])
@@ -209,5 +242,19 @@ import Testing
         }
 
         private func flipped(_ bytes: ByteBuffer) -> ByteBuffer { ByteBuffer(bytes: bytes.readableBytesView.map { ~$0 }) }
+    }
+}
+
+/// Reports the size of each write.
+private final class WriteObserver: ChannelOutboundHandler {
+    typealias OutboundIn = ByteBuffer
+
+    private let willWrite: (Int) -> Void
+
+    init(_ willWrite: @escaping (Int) -> Void) { self.willWrite = willWrite }
+
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        willWrite(unwrapOutboundIn(data).readableBytes)
+        context.write(data, promise: promise)
     }
 }
