@@ -34,6 +34,7 @@ package struct HealthProblem: Sendable, Equatable {
         package static let servesNoClient = Kind("serves_no_client")
         package static let aclsNotEnforced = Kind("acls_not_enforced")
         package static let listenerMissing = Kind("listener_missing")
+        package static let listenerWaiting = Kind("listener_waiting")
         package static let securityDiffers = Kind("security_differs")
         package static let anonymousSuperUser = Kind("anonymous_super_user")
 
@@ -53,7 +54,7 @@ package struct HealthProblem: Sendable, Equatable {
                 noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
                 staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
                 notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
-                rebalanceStuck,
+                rebalanceStuck, listenerWaiting,
             ] + NodeProblem.Kind.allCases.map { Kind($0.rawValue) }
     }
 

@@ -92,6 +92,8 @@ struct NodeRules {
         var severity = HealthProblem.Severity.degraded
         if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
         if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
+        // The cure is to restart further nodes, so a script that upgrades them must not wait for it.
+        if problem.kind == .listenerWaiting { severity = .warning }
         if problem.kind == .diskFull { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }

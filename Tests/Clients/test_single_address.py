@@ -106,6 +106,14 @@ def test_admin_calls_work(balancer: Balancer, library: type[Client]) -> None:
     until("the topic is gone", lambda: topic not in client.topics())
 
 
+def test_the_commands_for_records_work(balancer: Balancer) -> None:
+    node, topic = balancer.cluster.nodes[0], create_topic(balancer.cluster, "commands", 1)
+    for value in "abc":
+        node.martlet("produce", topic, "--value", value, bootstrap=balancer.address)
+    node.martlet("topics", "delete-records", topic, "--before-offset", "1", "--execute", bootstrap=balancer.address)
+    assert node.martlet("consume", topic, bootstrap=balancer.address).split() == ["b", "c"]
+
+
 def test_tls_sasl_and_acls_apply_to_the_clients_own_principal(balancer: Balancer, balancers: list[Balancer]) -> None:
     cluster, address = balancer.cluster, balancers[1].address
     node, certificates = cluster.nodes[0], cluster.certificates
@@ -253,6 +261,8 @@ def test_the_listener_serves_no_client_until_the_last_node_is_upgraded(new_clust
         wire.send(0, 7, wire.produce_body(topic, 0, batch([b"rejected"])))
         assert wire.closed_within(DEADLINE)
     assert first.says("the single-address listener ONE serves no client until all nodes run a release with feature level 10")
+    status = first.martlet("cluster", "status", status=None)
+    assert "node 1: its single-address listeners serve no client" in status and "10 when these nodes are upgraded: 3" in status, status
 
     assert third.stop() == 0
     third.program = None
@@ -266,6 +276,7 @@ def test_the_listener_serves_no_client_until_the_last_node_is_upgraded(new_clust
             return []
 
         assert until("the listener serves clients", produce) == [(0, offset)] * 3
+    assert "single-address listeners serve no client" not in first.martlet("cluster", "status", status=None)
 
 
 def test_doctor_names_this_mode_when_an_ordinary_listener_is_behind_one_address(new_cluster: Callable[..., Cluster]) -> None:

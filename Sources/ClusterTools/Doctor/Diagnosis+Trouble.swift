@@ -26,7 +26,8 @@ extension Diagnosis {
         case .mute(let words):
             return (
                 .noKafka, "\(address) accepts connections, but does not respond as a Kafka listener: \(words)",
-                "check that this is the port of a client listener. If it is, the node is hung, paused or overloaded: check its log"
+                "check that this is the port of a client listener. If it is, the node is hung, paused or overloaded, or its single-address "
+                    + "listener waits for the upgrade of other nodes: check its log"
             )
         case .loginRejected(let words):
             return (

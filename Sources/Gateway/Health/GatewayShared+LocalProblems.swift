@@ -48,6 +48,13 @@ extension GatewayShared {
                 .nodesApart, "it cannot forward its clients' requests to node \($0), which does not respond on the forwarding connection",
                 remedy: "check that the network admits three connections between the two nodes' peer addresses, and read both logs")
         }
+        if hasSingleAddressListeners, !ClusterState.expects(.forwarding, in: image) {
+            problems.append(
+                .init(
+                    .listenerWaiting,
+                    "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
+                    remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
+        }
         let costly = findings.flatMap(\.groupsWithCostlyExpressions).map { Name($0) }
         if let first = costly.min() {
             let groups = "group \(first.text.prefix(bytesMax: 200))" + (costly.count > 1 ? " and \(costly.count - 1) more" : "")

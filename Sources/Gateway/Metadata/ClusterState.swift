@@ -46,9 +46,10 @@ package final class ClusterState {
     var expectsConsumerProtocol: Bool { expects(.consumerProtocol) }
 
     /// Whether the cluster has a feature level, or is about to reach it.
-    func expects(_ level: FeatureLevel) -> Bool {
-        let image = metadata
-        return image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
+    func expects(_ level: FeatureLevel) -> Bool { Self.expects(level, in: metadata) }
+
+    static func expects(_ level: FeatureLevel, in image: MetadataImage) -> Bool {
+        image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
     }
 
     func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
