@@ -1,5 +1,4 @@
 import Environment
-import Glibc
 import NIOCore
 import Synchronization
 
@@ -65,14 +64,7 @@ final class Core: Sendable {
     /// next one is left to the timer.
     private func turnOrYield() {
         guard !isStopped.load(ordering: .acquiring) else { return }
-        if confined.value.wasLastTurnLong { arm(clock.now + Self.yieldTime) } else { pacedTurn() }
-    }
-
-    private static let pause = getenv("TRIAL_TURN_PAUSE").map { UInt32(atoi($0)) } ?? 0
-
-    private func pacedTurn() {
-        turn()
-        if Self.pause > 0, !isWoken.load(ordering: .acquiring) { loop.execute { usleep(Self.pause) } }
+        if confined.value.wasLastTurnLong { arm(clock.now + Self.yieldTime) } else { turn() }
     }
 
     /// Reading a socket and handling its input takes about 20 us, so this many take about half a millisecond.

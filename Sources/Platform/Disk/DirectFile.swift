@@ -79,11 +79,7 @@ final class DirectFile: DiskFile {
     func size() throws(DiskError) -> Int64 { try buffered.size() }
     func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int { try buffered.read(at: offset, into: into) }
     /// A sync covers the file, whichever descriptor wrote to it.
-    func sync() throws(DiskError) {
-        try buffered.sync()
-        if Self.pause > 0 { usleep(Self.pause) }
-    }
-    private static let pause = getenv("TRIAL_SYNC_PAUSE").map { UInt32(atoi($0)) } ?? 0
+    func sync() throws(DiskError) { try buffered.sync() }
     func writeOut(from offset: Int64, count: Int) throws(DiskError) { try buffered.writeOut(from: offset, count: count) }
     func isInMemory(from offset: Int64, count: Int) -> Bool { buffered.isInMemory(from: offset, count: count) }
 }
