@@ -35,6 +35,7 @@ struct Leading: Sendable {
         heartbeatElapsed += 1
         guard heartbeatElapsed >= limits.heartbeatTicks else { return false }
         guard spares, heartbeatElapsed < limits.electionTicks / 3, reads.isEmpty else { return true }
-        return !progress.allSatisfy { $0.match == last && $0.state == .replicate }
+        // The quorum check clears `isActive`. Ask again at once: only an active member can take over the leadership.
+        return !progress.allSatisfy { $0.isActive && $0.match == last && $0.state == .replicate }
     }
 }

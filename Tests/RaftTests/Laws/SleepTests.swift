@@ -75,6 +75,22 @@ import Testing
         #expect(waiting == [true, true])
     }
 
+    /// A stopping node hands its groups only to active members, and a sleeping leader does not ask them again.
+    @Test func aLeaderThatSparesHeartbeatsKnowsAfterEveryTickThatItsMembersAreActive() throws {
+        var group = try Self.sleepingLeader()
+        var ready = Ready()
+        group.wake()
+        for tick in 1...20 {
+            group.tick(sparesHeartbeats: true)
+            group.takeReady(into: &ready)
+            for message in ready.messages {
+                group.step(RaftMessage(from: message.to, to: message.from, term: message.term, kind: .heartbeatResponse(readRound: 0)))
+            }
+            let inactive = group.replicas.filter { !$0.isActive }
+            #expect(inactive.isEmpty, "tick \(tick)")
+        }
+    }
+
     @Test func aLeaderThatIsDeposedInItsSleepAwakes() throws {
         var group = try Self.sleepingLeader()
         // What it said before it fell asleep reached a candidate.
