@@ -47,6 +47,14 @@ import Testing
         #expect(later.sent == [append(commit: 2, to: 3)])
     }
 
+    @Test mutating func noNoticeFollowsTheHeartbeatThatPutsItsMemberToSleep() {
+        _ = turn(append(commit: 1))
+        var goodNight = append(commit: 2)
+        goodNight.kind = .heartbeat(Heartbeat(commit: LogIndex(2), readRound: 0, quiesce: true))
+        let last = turn(append(commit: 2), goodNight)
+        #expect(last.sent == [goodNight] && last.due == nil)
+    }
+
     @Test mutating func noticesOfTheMetadataNeverWait() {
         _ = turn(append(commit: 1))
         let metadata = turn(append(commit: 2), of: .metadata)

@@ -22,18 +22,22 @@ struct CommitNotices {
     /// When the held notices may leave; nil if there are none.
     var due: Instant? { held.isEmpty ? nil : lastSent.map { $0 + interval } ?? .origin }
 
-    /// Notes an outgoing append. It replaces the notice that is held for the same member.
-    /// - Returns: whether the append is held.
-    mutating func holds(_ append: Append, in message: RaftMessage, of group: RaftGroupID) -> Bool {
+    /// Notes an outgoing message. An append replaces the notice that is held for the same member.
+    /// - Returns: whether the message is held.
+    mutating func holds(_ message: RaftMessage, of group: RaftGroupID) -> Bool {
         // Every node acts on the metadata that it has applied, so clients do wait for these notices.
         guard group != .metadata else { return false }
         let key = Key(group: group, node: message.to.node)
-        if append.entries.isEmpty {
+        switch message.kind {
+        case .append(let append) where append.entries.isEmpty:
             held[key] = message
-        } else if !held.isEmpty {
-            held[key] = nil
+            return true
+        case .append: held[key] = nil
+        // This heartbeat carries the commit index too. A notice after it would wake a follower whose leader sleeps.
+        case .heartbeat(let heartbeat) where heartbeat.quiesce: held[key] = nil
+        default: break
         }
-        return append.entries.isEmpty
+        return false
     }
 
     /// Takes the notices if they are due. After a quiet interval they are due at once.

@@ -10,7 +10,7 @@ struct Outbound {
     init(_ limits: RaftLimits) { notices = CommitNotices(interval: limits.commitNoticeInterval) }
 
     mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
-        if case .append(let append) = message.kind, notices.holds(append, in: message, of: group) { return }
+        if notices.holds(message, of: group) { return }
         add(PeerFrame.Message(group: group, message: message))
     }
 
