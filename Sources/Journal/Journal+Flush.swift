@@ -14,13 +14,12 @@ extension Journal {
             defer { (shared.erasureStep, shared.wantsProbe) = (nil, false) }
             return (batches, shared.erasureStep, shared.wantsProbe)
         }
-        let begun = clock?.now
         let flushed: Bool
         do throws(JournalError) {
             flushed = try writer.withLock { writer throws(JournalError) in
                 let written = try writer.write(batches, erasing: step)
                 if mutant == .answerBeforeSync { complete(batches) }
-                if let written { try writer.sync(written, since: begun, clock: clock) }
+                if let written { try writer.sync(written, clock: clock) }
                 return written != nil
             }
         } catch { return stop(error) }

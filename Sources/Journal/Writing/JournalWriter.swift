@@ -81,7 +81,7 @@ struct JournalWriter: Sendable {
             let tail = recovery.tail ?? (segment: 1, end: 0)
             segment = tail.segment
             end = tail.end
-            file = try disk.openLog(recovery.path(segment), directBytesMax: limits.directBytesMax)
+            file = try disk.open(recovery.path(segment), .create)
             fileBytes = try file.size()
             if recovery.tail == nil {
                 index.begin(segment: segment)
@@ -179,9 +179,10 @@ struct JournalWriter: Sendable {
     }
 
     /// Makes the flush durable, and recycles the segments that are no longer needed.
-    /// - Parameter begun: when the write began. It counts as part of the sync, because a direct write already waits for the disk.
-    mutating func sync(_ written: Written, since begun: Instant?, clock: (any Environment.Clock)?) throws(JournalError) {
+    /// - Parameter clock: times the sync.
+    mutating func sync(_ written: Written, clock: (any Environment.Clock)?) throws(JournalError) {
         do throws(DiskError) {
+            let begun = clock?.now
             try file.sync()
             if let begun, let clock { statistics.syncs.note(nanoseconds: clock.now.nanoseconds - begun.nanoseconds) }
             durable = (segment, end)
@@ -241,7 +242,7 @@ struct JournalWriter: Sendable {
             try disk.rename(spare, to: path)
             statistics.segmentsRecycled += 1
         }
-        file = try disk.openLog(path, directBytesMax: limits.directBytesMax)
+        file = try disk.open(path, .create)
         // Sync the rename before writing, so that a crash cannot leave new bytes under an old segment's name.
         try disk.syncDirectory(directory)
         fileBytes = try file.size()

@@ -208,10 +208,6 @@ extension LimitKeys {
         yet, unless the group rebalances first. Many clients try no other node until one or two requests have timed out, each \
         after 30 s.
         """,
-        "limits.journal.direct-bytes-max": """
-        Bytes of the largest write that bypasses the page cache, on ext4 and XFS. Larger writes use the page cache, and so do all with \
-        a limit of 1.
-        """,
         "limits.journal.free-bytes-reserve": """
         Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a \
         quarter of it. Votes, deletions and writes that were already accepted continue down to a sixteenth, and then use the \

@@ -17,7 +17,6 @@ package enum LimitKeys {
         "limits.journal.uncheckpointed-bytes-max": .bytes64(\.journal.uncheckpointedBytesMax),
         "limits.journal.uncheckpointed-entries-max": .count(\.journal.uncheckpointedEntriesMax),
         "limits.journal.sync-bytes-max": .bytes(\.journal.syncBytesMax),
-        "limits.journal.direct-bytes-max": .bytes(\.journal.directBytesMax),
         "limits.journal.reappend-bytes-max": .bytes(\.journal.reappendBytesMax),
         "limits.journal.free-bytes-reserve": .bytes64(\.journal.freeBytesReserve),
         "limits.journal.growth-bytes": .bytes(\.journal.growthBytes),

@@ -12,8 +12,6 @@ package final class PosixDisk: Disk {
     private let lock: PosixDescriptor
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
-    /// Whether the file system is one in which direct and buffered writes to a file are known to mix well.
-    private let writesDirectly: Bool
     private let reclaimer = SpaceReclaimer()
 
     /// The name of the lock file in the data directory.
@@ -28,9 +26,7 @@ package final class PosixDisk: Disk {
             try Self.createDirectory(directory, below: AT_FDCWD)
             root = try PosixDescriptor.open(directory, below: AT_FDCWD, O_RDONLY | O_DIRECTORY)
             lock = try PosixDescriptor.open(Self.lockName, below: root.number, O_RDWR | O_CREAT)
-            let fileSystem = try Self.fileSystem(of: root)
-            countsLate = fileSystem == "btrfs"
-            writesDirectly = fileSystem == "ext4" || fileSystem == "xfs"
+            countsLate = try Self.fileSystem(of: root) == "btrfs"
         } catch {
             throw .unusable(directory: directory, error)
         }
@@ -59,19 +55,6 @@ package final class PosixDisk: Disk {
             case .create: O_RDWR | O_CREAT
             }
         return PosixFile(try PosixDescriptor.open(path, below: root.number, flags), path: path, lock: lock)
-    }
-
-    package func openLog(_ path: String, directBytesMax: Int) throws(DiskError) -> any DiskFile {
-        let file = try open(path, .create)
-        guard writesDirectly, directBytesMax > 0 else { return file }
-        do throws(DiskError) {
-            let direct = try PosixDescriptor.open(path, below: root.number, O_WRONLY | __O_DIRECT)
-            return DirectFile(file, direct: PosixFile(direct, path: path, lock: lock), bytesMax: directBytesMax)
-        } catch {
-            // Some mount options and sandboxes rule out direct writes.
-            guard error.kind == .io(EINVAL) else { throw error }
-            return file
-        }
     }
 
     package func remove(_ path: String) throws(DiskError) {

@@ -22,27 +22,6 @@ import Testing
         return Array(bytes[..<count])
     }
 
-    /// The writes are direct only if the temporary directory is on ext4 or XFS.
-    @Test(arguments: [1, 2, 3] as [UInt64]) func aLogKeepsEveryByteBeforeTheEndOfItsLastWrite(seed: UInt64) throws {
-        var random = SeededRandom(seed: seed)
-        var expected: [UInt8] = []
-        var log = try disk.openLog("log", directBytesMax: 10_000)
-        for round in 1...60 {
-            if random.chance(0.2) { log = try disk.openLog("log", directBytesMax: 10_000) }
-            let count = [1, 64, 4096 - expected.count % 4096, 4096, 5000, 12_000].randomElement(using: &random) ?? 1
-            let bytes = [UInt8](repeating: UInt8(round), count: count)
-            // The journal sometimes writes zeros ahead, and then overwrites them.
-            let ahead = [UInt8](repeating: 0, count: random.chance(0.2) ? 3000 : 0)
-            try bytes.withUnsafeBytes { bytes in
-                try ahead.withUnsafeBytes { try log.write(at: Int64(expected.count), [bytes, $0]) }
-            }
-            expected += bytes
-            let found = try contents(disk.open("log", .read))
-            let isIntact = found.starts(with: expected) && found[expected.count...].allSatisfy { $0 == 0 }
-            try #require(isIntact, "write \(round) of seed \(seed)")
-        }
-    }
-
     @Test func otherUsersHaveNoAccessToNewFilesAndDirectories() throws {
         try disk.createDirectory("one/two")
         _ = try disk.open("one/two/file", .create)
