@@ -13,10 +13,6 @@ public protocol Disk: Sendable {
     func exists(_ path: String) throws(DiskError) -> Bool
     /// - Throws: ``DiskError`` of kind `.notFound` if `mode` is not `.create` and there is no such file.
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile
-    /// Opens or creates a file that is written from front to back, with a sync after every write. A write may bypass the page cache, and
-    /// may then put zeros in the bytes after it, up to the next multiple of 4 KiB.
-    /// - Parameter directBytesMax: a larger write goes through the page cache.
-    func openLog(_ path: String, directBytesMax: Int) throws(DiskError) -> any DiskFile
     /// Removes a file, or an empty directory.
     func remove(_ path: String) throws(DiskError)
     /// Atomically renames `from` to `to`, replacing any existing file.
@@ -107,9 +103,6 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
 }
 
 extension Disk {
-    /// For a disk that cannot bypass its page cache.
-    public func openLog(_ path: String, directBytesMax: Int) throws(DiskError) -> any DiskFile { try open(path, .create) }
-
     /// Syncs a directory and all of its ancestors up to the data directory.
     public func syncPath(_ directory: String) throws(DiskError) {
         var path = directory[...]

@@ -12,9 +12,6 @@ public struct JournalLimits: Sendable {
     public var uncheckpointedEntriesMax = 300_000
     /// Bytes written per sync. The rest waits for the next sync; control entries go first.
     public var syncBytesMax = 8 << 20
-    /// Bytes of the largest write that bypasses the page cache, on ext4 and XFS. Larger writes use the page cache, and so do all with a
-    /// limit of 1.
-    public var directBytesMax = 2 << 20
     /// Bytes of one Raft group's live entries that may be re-appended to free an old segment. A group with more waits for its checkpoint.
     public var reappendBytesMax = 1 << 20
     /// Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a quarter of
