@@ -1,3 +1,4 @@
+import ClusterMetadata
 package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -67,7 +68,7 @@ package struct RecordDeletion: Sendable {
     private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {
         let policy: String?
         do throws(KafkaClientError) {
-            policy = try await client.topicConfigs(topic).first { $0.name == "cleanup.policy" }?.value
+            policy = try await client.topicConfigs(topic).first { $0.name == TopicConfigs.cleanupPolicy.name }?.value
         } catch {
             // Deleting needs no permission to read the settings, and the leader checks the policy too.
             guard error.code == .topicAuthorizationFailed else { throw error }
