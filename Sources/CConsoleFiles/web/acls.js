@@ -49,7 +49,7 @@ export function addRules(operations) {
           isNamed && field("Resource name", { name: "name", ...name }),
         ],
         isNamed && select("Names match", { name: "match" }, { exact: "Exactly", prefix: "As prefixes" }),
-        field("Host", { name: "host", placeholder: "any; or an address, or 10.0.0.0/8" })),
+        field("Host", { name: "host", placeholder: "any, or 10.0.0.0/8" })),
     ];
     ask("New ACL", content, "Add", (fields) => post("add-acls", { rules: rulesOf(fields) }));
   }
