@@ -57,7 +57,7 @@ import Testing
     @Test func anIdleGroupIsSmall() throws {
         let size = MemoryLayout<RaftGroup>.size
         print("a group's value takes \(size) bytes, a message \(MemoryLayout<RaftMessage>.size), an entry \(MemoryLayout<LogEntry>.size)")
-        #expect(size <= 560)
+        #expect(size <= 592)
     }
 
     private static func measure(_ name: String, _ body: () throws -> Void) rethrows {

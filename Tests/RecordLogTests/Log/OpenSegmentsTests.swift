@@ -35,6 +35,8 @@ import Testing
         for fixture in fixtures {
             #expect(try fixture.log.checkpoint(applied: 30).isDurable)
             #expect(openCount(fixtures) <= 2)
+        }
+        for fixture in fixtures {
             try fixture.reopen()
             #expect(try fixture.log.readAll() == written)
         }
