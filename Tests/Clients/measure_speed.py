@@ -13,6 +13,7 @@ import pathlib
 import re
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -131,6 +132,7 @@ def main() -> None:
             with running(program, options.nodes, options.round_trip_ms, settings) as cluster:
                 for name in options.loads:
                     runs.setdefault((name, side), []).append(measure(cluster, LOADS[name], options.scale))
+                    print(f"round {number + 1}, {side}, {name}: {runs[name, side][-1]}", file=sys.stderr)
     for name in options.loads:
         medians = {side: {figure: statistics.median(run[figure] for run in runs[name, side]) for figure in runs[name, side][0]} for side, _, _ in sides}
         ratios = {figure: round(median / medians["baseline"][figure], 2) for figure, median in medians["tested"].items()}
