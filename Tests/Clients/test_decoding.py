@@ -287,7 +287,7 @@ def test_a_record_is_sent_again_byte_for_byte_and_not_by_a_viewer_who_may_only_l
 def test_the_records_tab_decodes_steps_copies_exports_and_sends_again(shop: Shop) -> None:
     topic, target, faults = shop.customers(52), shop.topic(), []
     shop.write(topic, b"\0\0\0\x7f\xfe" + b"\xff" * 9000, key=ID.bytes)
-    shop.write(topic, b"=1+1", key=b"a-long-key-whose-beginning-is-like-all-others-0042")
+    shop.write(topic, b"=1+1;@A1\n-2+3;-4", key=b"a-long-key-whose-beginning-is-like-all-others-0042")
     assert shop.producer.flush(DEADLINE) == 0
     aborting = Producer({"bootstrap.servers": shop.node.address, "transactional.id": topic})
     aborting.init_transactions(DEADLINE)
@@ -333,7 +333,7 @@ def test_the_records_tab_decodes_steps_copies_exports_and_sends_again(shop: Shop
         exported = [json.loads(line) for line in export("jsonl").splitlines()]
         printed = shop.consume(topic, "--from", "5", "--output", "json", "--schema-registry", shop.registry.url, status=1).stdout
         assert exported == [json.loads(line) for line in printed.splitlines()]
-        assert [row["value"] for row in csv.DictReader(io.StringIO(export("csv")))][-2:] == ["'=1+1", "never"]
+        assert [row["value"] for row in csv.DictReader(io.StringIO(export("csv")))][-2:] == ["'=1+1;'@A1\n'-2+3;-4", "never"]
 
         # Offset 5 is the last of the page.
         press(page, "5")

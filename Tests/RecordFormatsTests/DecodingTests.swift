@@ -66,6 +66,13 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
         #expect(throws: FormatError.self) { try proto(String(repeating: "message M {", count: 1000)) }
     }
 
+    @Test func manyFieldsInAVeryDeepPackageAreRejected() throws {
+        let (scope, fields) = (String(repeating: "a.", count: 500), String(repeating: "T t = 1;", count: 1000))
+        #expect(throws: FormatError("it has too many fields in deeply nested packages or messages")) {
+            try proto("package \(scope)a; message M { \(fields) }")
+        }
+    }
+
     @Test func referencesAreFetchedOnceAndTheirNumberIsLimited() async throws {
         func entry(_ subject: String) throws -> JSONValue {
             try JSONValue(parsing: ArraySlice(#"{"schema":"\"int\"","references":[{"subject":"\#(subject)","version":1}]}"#.utf8))

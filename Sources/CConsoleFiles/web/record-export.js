@@ -56,12 +56,11 @@ export function jsonLine(topic, { partition, offset, timestamp, key, value, head
   return `${line.slice(0, -1)}${decoded.flat().join("")}}`;
 }
 
-/** A spreadsheet would run text that begins like a formula, so it gets an apostrophe.
- * @param {string | number} value */
-function cell(value) {
-  const text = String(value);
-  return `"${/^[=+\-@\t\r]/.test(text) && !/^-[\d.]+$/.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
-}
+/** Where a spreadsheet may see the start of a formula. In many countries it splits cells at semicolons, and then also within these quotes. */
+const formulaStart = /(^|[;\t\r\n])(?="*(?:[=+@]|-(?![\d.]+(?:[;\t\r\n]|$))))/g;
+
+/** @param {string | number} value */
+const cell = (value) => `"${String(value).replace(formulaStart, "$1'").replaceAll('"', '""')}"`;
 
 /** @param {string} topic @param {FoundRecord[]} records */
 function csv(topic, records) {

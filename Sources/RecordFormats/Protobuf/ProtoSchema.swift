@@ -32,6 +32,9 @@ struct ProtoSchema: Sendable {
         var nested: [Int] = []
     }
 
+    /// Bounds the bytes that are hashed to resolve type names. Each name may be looked up in every enclosing scope.
+    private static let lookupBytesMax = 256 << 20
+
     private(set) var messages: [Message] = []
     private(set) var types: [String: Kind] = [:]
     /// The top-level messages of the schema itself.
@@ -68,6 +71,14 @@ struct ProtoSchema: Sendable {
             let roots = try add(file.messageType, file.enumType, in: file.package, isProto3: file.syntax == "proto3", to: &self)
             self.roots = roots
         }
+        var lookupBytes = 0
+        for (message, declaration) in zip(messages, declared) {
+            let scopes = message.name.utf8.count(where: { $0 == UInt8(ascii: ".") }) + 2
+            for field in declaration.fields where field.hasTypeName && !field.typeName.hasPrefix(".") {
+                lookupBytes += scopes * (message.name.utf8.count + field.typeName.utf8.count)
+            }
+        }
+        guard lookupBytes <= Self.lookupBytesMax else { throw FormatError("it has too many fields in deeply nested packages or messages") }
         for index in messages.indices {
             let fields = declared[index].fields.map { link($0, in: messages[index].name, isProto3: declared[index].isProto3) }
             messages[index].fields = fields
