@@ -87,8 +87,10 @@ package struct Server {
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.processFilesMax = filesMax
         configuration.limits.metadata.isEphemeral = options.isEphemeral
-        configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, filesMax / 2)
-        configuration.limits.recordLog.descriptorsMax = OpenFiles.unreserved(of: filesMax)
+        // Cached files do not make way for a new connection, so they get only half of the descriptors that clients may use.
+        let unreserved = OpenFiles.unreserved(of: filesMax)
+        configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, unreserved / 2)
+        configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())

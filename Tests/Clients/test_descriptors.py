@@ -50,6 +50,9 @@ def test_a_node_serves_more_partitions_than_it_may_open_files(new_node):
         until("the topic is created", lambda: wire.create_topic(topic, partitions) == 0)
         for offset in range(2):
             assert all(wire.produce(topic, p, batch([f"{p}-{offset};".encode()])) == (0, offset) for p in range(partitions))
+        # The cached files leave descriptors for further clients.
+        with contextlib.ExitStack() as stack:
+            assert all(stack.enter_context(Wire(node.host, node.port)).api_versions() for _ in range(5))
     # First the journal restores the records, then the checkpoints of the graceful stop do.
     for end in (node.kill, node.stop):
         assert not end()

@@ -12,7 +12,7 @@ public struct RecordLogLimits: Sendable {
     /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
     /// index next to each segment.
     public var abortedPerSegment = 10_000
-    /// Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that has not
+    /// Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that has not
     /// been written recently, and opens it again on demand.
     public var openFilesMax = 100_000
     /// Descriptors that the process may use before segment files make room for connections. The server derives it from its open file limit.

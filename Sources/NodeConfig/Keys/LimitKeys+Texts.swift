@@ -312,7 +312,7 @@ extension LimitKeys {
         its share of this.
         """,
         "limits.record-log.open-files-max": """
-        Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that \
+        Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that \
         has not been written recently, and opens it again on demand.
         """,
         "limits.record-log.producers-max": """
