@@ -110,7 +110,7 @@ def rows(page: Page, table: str) -> Locator:
 
 
 def setting(page: Page, name: str) -> Locator:
-    return rows(page, "Settings").filter(has=page.get_by_text(name, exact=True))
+    return rows(page, "Settings").filter(has=page.locator(f'td:first-child > code:text-is("{name}")'))
 
 
 def check_width(page: Page) -> None:
@@ -151,6 +151,7 @@ def test_a_browser_is_led_to_the_console_whose_first_page_is_small(page: Page, c
     page.get_by_role("link", name="Node 2").click()
     expect(setting(page, "node.id").locator("td").nth(1)).to_contain_text("2")
     expect(setting(page, "num.io.threads")).to_contain_text("no effect")
+    expect(rows(page, "Settings").filter(has_text="`")).to_have_count(0)
 
 
 def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster: Cluster) -> None:

@@ -15,9 +15,13 @@ function inWords({ name, value }) {
   return name.endsWith(".ms") ? span(number) : name.endsWith(".bytes") ? size(number) : "";
 }
 
+/** The reference puts names between backticks.
+ * @param {string} text */
+const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? h("code", {}, part) : part));
+
 /** @param {Setting} setting */
 const described = ({ name, meaning, hasEffect }) =>
-  [h("code", {}, name), " ", !hasEffect && badge("warn", "no effect"), meaning && h("p.meaning", {}, meaning)];
+  [h("code", {}, name), " ", !hasEffect && badge("warn", "no effect"), meaning && h("p.meaning", {}, withCode(meaning))];
 
 /** @param {Setting[]} settings @param {Fields} query @param {(setting: Setting) => void} [edit] */
 export function settingsTable(settings, query, edit) {
