@@ -50,8 +50,8 @@ def by_partition(metrics: Metrics, name: str, group: str) -> dict[int, float]:
     return {int(labels["partition"]): value for labels, value in metrics.values(name, group=group)}
 
 
-@pytest.mark.parametrize("protocol", ["classic", "consumer"])
-@pytest.mark.parametrize("library", ["confluent", "java"])
+# The library matters only in the classic protocol, where it encodes the assignment.
+@pytest.mark.parametrize(("library", "protocol"), [("confluent", "classic"), ("java", "classic"), ("confluent", "consumer")])
 def test_assigned_partitions_without_a_commit_count_as_an_estimate(martlet: Node, library: str, protocol: str) -> None:
     # These members neither consume nor commit until they are told to.
     with Group(martlet, library, partitions=4, protocol=protocol, commit="count") as group:

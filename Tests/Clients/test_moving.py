@@ -140,13 +140,15 @@ def test_a_topic_and_its_groups_move_to_another_cluster_and_back(clusters: Clust
     produce(old, topic, range(300))
     assert copy(old, new, topic) == "300 records copied\n"
     produce(old, topic, range(300, 400))
-    assert copy(old, new, topic) == "100 records copied\n"
+    assert copy(old, new, topic, "--to", "queue.buffering.max.messages=40") == "100 records copied\n"
     assert stored(old, topic) == stored(new, topic)
     assert_groups_move(old, new, topic, 33)
 
+    assert "partition 0: records before offset 134 were copied from TO" in copy(new, old, topic, status=1)
     martlet(new, "groups", "reset-offsets", "martlet-copy", "--topic", topic, "--to-latest", "--execute")
     produce(new, topic, range(400, 450))
     assert copy(new, old, topic) == "50 records copied\n"
+    assert "partition 0: records before offset 150 were copied from TO" in copy(old, new, topic, status=1)
     assert stored(old, topic) == stored(new, topic)
 
 
@@ -202,11 +204,16 @@ def test_a_copy_is_exact_after_it_was_killed_before_in_and_after_a_write(cluster
     assert_groups_move(old, new, topic, 70)
 
 
-def test_records_of_another_producer_are_not_taken_for_copies(clusters: Clusters) -> None:
+def test_records_and_markers_of_another_producer_are_not_taken_for_copies(clusters: Clusters) -> None:
     (old, new), topic = clusters, create(clusters)
     produce(old, topic, range(300))
+    other = Producer({"bootstrap.servers": new.address, "transactional.id": topic})
+    other.init_transactions(DEADLINE)
+    other.begin_transaction()
+    produce(new, topic, range(1000, 1003), other)
     interrupted(clusters, topic, signal.SIGKILL, 0.5).communicate()
-    produce(new, topic, range(1000, 1600))
+    other.commit_transaction(DEADLINE)
+    produce(new, topic, range(1003, 1600))
     copy(old, new, topic)
     martlet(new, "groups", "import", "--execute", stdin=commit(old, topic, {topic: 80}))
     for group in ("nobody", topic):
@@ -290,7 +297,7 @@ def test_the_table_of_kafkas_tool_is_imported_and_translated(clusters: Clusters,
     file = tmp_path / "groups.txt"
     file.write_text(text, encoding="utf-8-sig", newline="\r\n")
     said = new.martlet("groups", "import", str(file), "--execute")
-    assert "translated from 12" in said and f"skipped {topic}-1 of a" in said
+    assert "translated from 12" in said and f"skipped {topic}-1 of a" in said and "the file does not name its cluster" in said
     assert martlet(new, "groups", "export", "a", "größe 2 b", "--format", "csv") == f'a,{topic},0,7\n"größe 2 b",{topic},2,15\n'
     file.write_text(text + "\nError: Consumer group 'c' does not exist.\n")
     assert "offsets may be missing" in new.martlet("groups", "import", str(file), status=1)
@@ -301,6 +308,7 @@ def test_an_import_says_which_offsets_it_cannot_translate(clusters: Clusters) ->
     produce(old, topic, range(30))
     exported = commit(old, topic, {topic: 2})
     assert "are not translated" in new.martlet("groups", "import", password=exported)
+    assert "a reset does not translate" in new.martlet("groups", "reset-offsets", topic, "--from-file", "-", password=exported)
     commit(old, topic, {"martlet-copy": 5})
     assert "15 records copied" in copy(old, new, topic)
     assert "the copy started at a later offset" in new.martlet("groups", "import", "--execute", password=exported, status=1)

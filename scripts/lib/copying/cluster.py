@@ -86,15 +86,15 @@ class Cluster:
 
         return retrying(ask)
 
-    def batch_limit(self, topic: str) -> int:
-        """The largest batch that the topic accepts, without the batch header."""
+    def config(self, topic: str, key: str, assumed: str) -> str:
+        """A setting of the topic, or `assumed` if the user may not read it."""
         resource = ConfigResource("topic", topic)
         try:
-            return int(retrying(lambda: self.admin.describe_configs([resource])[resource].result())["max.message.bytes"].value) - 100
+            return retrying(lambda: self.admin.describe_configs([resource])[resource].result())[key].value
         except KafkaException as error:
             if error.args[0].code() != KafkaError.TOPIC_AUTHORIZATION_FAILED:
                 raise
-            return 1_000_000
+            return assumed
 
     def consumer(self, **fixed: object) -> Consumer:
         defaults = {"group.id": "martlet-copy", "receive.message.max.bytes": 2**31 - 1, "fetch.wait.max.ms": 100}

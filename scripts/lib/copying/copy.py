@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from confluent_kafka import IsolationLevel, KafkaError, KafkaException, Message, TopicPartition
 from confluent_kafka.admin import OffsetSpec
 
-from .cluster import Cluster, Place, name, note, now, place_of, retrying
+from .cluster import PATIENCE, Cluster, Place, name, note, now, place_of, retrying
 from .mapping import MAPPING, Mapping, Span, spans_in
 from .writer import Writer, is_copy, size
 
@@ -16,6 +16,10 @@ STEP_RECORDS, STEP_BYTES = 10_000, 8 << 20
 """The most that one plan covers. A larger record gets a plan of its own."""
 SPAN_RUNS = 100
 """A span with this many runs is closed, because each step rewrites the open span."""
+
+
+def lost(place: Place) -> str:
+    return f"copy-records: {name(place)} of the new cluster has lost copied records; delete the topic there, create it, and copy again"
 
 
 class Copy:
@@ -29,6 +33,7 @@ class Copy:
             sys.exit("copy-records: FROM and TO are the same cluster")
         self.consumer, self.writer, self.mapping = source.consumer(), Writer(target, topics), Mapping(target, topics)
         self.copied = 0
+        self.failing_since: float | None = None
         self.problems: list[str] = []
         self.ended: set[Place] = set()
         """Partitions that have been copied to their end."""
@@ -45,7 +50,7 @@ class Copy:
         for place, end in target.offsets(self.places, OffsetSpec.latest()).items():
             span = self.spans.get(place) or Span(*place, source.id, source_ids[place[0]], target_ids[place[0]], 0, 0, end, end)
             if end < span.targetEnd:
-                sys.exit(f"copy-records: {name(place)} of the new cluster has lost copied records; delete the topic there, create it, and copy again")
+                sys.exit(lost(place))
             self.spans[place] = span.following(span.sourceEnd, end)
         self.choose_starts(set(new))
         self.assign()
@@ -64,12 +69,15 @@ class Copy:
         starts = self.source.offsets(self.places, OffsetSpec.earliest())
         defaults = self.source.offsets(self.places, OffsetSpec.latest()) if from_end else starts
         skipped: dict[Place, range] = {}
+        chosen: set[Place] = set()
         for commit in retrying(lambda: self.consumer.committed([TopicPartition(*place) for place in self.places], timeout=20)):
             place, metadata = place_of(commit), commit.metadata or ""
             if commit.error:
                 raise KafkaException(commit.error)
             span = self.spans[place]
             applies = commit.offset >= 0 and (metadata == self.mark(place) or not metadata.startswith("copied to "))
+            if applies and metadata != self.mark(place):
+                chosen.add(place)
             start = commit.offset if applies else defaults[place] if place in new else 0
             if start > max(span.sourceEnd, starts[place]):
                 skipped[place] = range(span.sourceEnd, start + 1)
@@ -77,11 +85,26 @@ class Copy:
                 note(f"{name(place)}: starting at offset {start}, " + ("which the copy's group has committed" if applies else "the end"))
             else:
                 span.sourceEnd = max(span.sourceEnd, start)
-        # In a rollback, the skipped records came from the cluster that is now the target. Their offsets translate by the reversed mapping.
-        if skipped and MAPPING in self.source.topics:
-            known = [(span.reversed(self.source.id), self.spans[span.place]) for span in spans_in(self.source.read((MAPPING, 0), 0)) if span.place in skipped]
-            matching = [span for span, own in known if (span.sourceTopicId, span.targetTopicId) == (own.sourceTopicId, own.targetTopicId)]
-            self.mapping.store(span for span in matching if span.runs and span.sourceEnd in skipped[span.place])
+        returned = self.returned()
+        ahead = {span.place: span.sourceEnd for span in returned if span.sourceEnd > max(self.spans[span.place].sourceEnd, starts[span.place])}
+        for place, end in sorted(ahead.items()):
+            note(f"{name(place)}: records before offset {end} were copied from TO, which would get them a second time")
+        if ahead.keys() - chosen:
+            sys.exit("copy-records: nothing was copied. In FROM, reset the group martlet-copy to those offsets, or to earlier ones to copy the records anyway")
+        # In a rollback, the offsets of the skipped records translate by the reversed mapping.
+        self.mapping.store(span for span in returned if span.sourceEnd in skipped.get(span.place, ()))
+
+    def returned(self) -> list[Span]:
+        """The reversed spans of the records that a copy in the other direction has written to the source."""
+        try:
+            spans = spans_in(self.source.read((MAPPING, 0), 0)) if MAPPING in self.source.topics else []
+        except KafkaException as error:
+            if error.args[0].code() != KafkaError.TOPIC_AUTHORIZATION_FAILED:
+                raise
+            note(f"you may not read topic {MAPPING} in FROM, so records that were copied from TO are not recognised")
+            return []
+        ids = {place: (span.targetTopicId, span.sourceTopicId) for place, span in self.spans.items()}
+        return [span.reversed(self.source.id) for span in spans if span.runs and (span.sourceTopicId, span.targetTopicId) == ids.get(span.place)]
 
     def recover(self) -> None:
         """Finds out how much of each unfinished plan has arrived. Unless all of it has, that is certain only after the plan's lease."""
@@ -98,6 +121,7 @@ class Copy:
                         for source, target in arrived:
                             settled.add(source, target)
                         self.copied += len(arrived) if span.epoch == self.mapping.epoch else 0
+                        self.failing_since = None if arrived else self.failing_since
                         self.remember(settled)
                         self.mapping.store([settled])
             if leases := [span.leaseMs for span in self.spans.values() if span.plan]:
@@ -115,13 +139,20 @@ class Copy:
         originals = {record.offset(): record for record in stored}
         copies = self.target.read(span.place, span.targetEnd)
         copy, has_foreign = next(copies, None), False
+        # The offsets below this may have lost their records to compaction or retention.
+        removable = end if "compact" in self.target.config(span.topic, "cleanup.policy", assumed="compact") else 0
         found: list[tuple[int, int]] = []
         for offset in range(span.targetEnd, end):
             while copy is not None and copy.offset() < offset:
                 copy = next(copies, None)
             original = originals.get(planned[len(found)])
-            # Retention or compaction may have removed either record. Its position then decides, unless there is another producer.
-            is_ours = not has_foreign if copy is None or copy.offset() > offset or original is None else is_copy(copy, original)
+            is_missing = copy is None or copy.offset() > offset
+            if is_missing and offset >= removable and not has_foreign:
+                # Any other offset without a record is the marker of another producer's transaction.
+                removable = self.target.offsets([span.place], OffsetSpec.earliest())[span.place]
+                has_foreign = offset >= removable
+            # If either record was removed, its position decides, unless there is another producer.
+            is_ours = not has_foreign if is_missing or original is None else is_copy(copy, original)
             if is_ours:
                 found.append((planned[len(found)], offset))
             has_foreign = has_foreign or not is_ours
@@ -191,10 +222,16 @@ class Copy:
         self.mapping.store(self.spans[place] for place in places)
         written = self.writer.write(records, planned_at)
         if written is None:
+            self.failing_since = self.failing_since or planned_at
+            if now() - self.failing_since > PATIENCE:
+                sys.exit(f"copy-records: the new cluster has accepted no record for {PATIENCE} s; check its health, and copy again")
             note(f"the new cluster did not acknowledge records within {self.writer.timeout_ms} ms (--to message.timeout.ms); trying again")
             return False
+        self.failing_since = None
         for record, offset in written:
             span = self.spans[place_of(record)]
+            if offset < span.targetEnd:
+                sys.exit(lost(span.place))
             if offset != span.targetEnd:
                 note(f"{name(span.place)}: another producer has written offsets {span.targetEnd} to {offset - 1} of the new cluster")
             span.add(record.offset(), offset)

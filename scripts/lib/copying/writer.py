@@ -31,7 +31,8 @@ class Writer:
     """Produces records to the new cluster, so that what arrives in each partition is a prefix of what was sent."""
 
     def __init__(self, cluster: Cluster, topics: list[str]):
-        self.limits = {topic: cluster.batch_limit(topic) for topic in topics}
+        self.limits = {topic: int(cluster.config(topic, "max.message.bytes", assumed="1000000")) - 100 for topic in topics}
+        """The largest batch that each topic accepts, without the batch header."""
         defaults = {"linger.ms": 20, "message.max.bytes": 1_000_000_000, "batch.size": max(1, min(1_000_000, *self.limits.values()))}
         self.timeout_ms = int(cluster.settings.get("delivery.timeout.ms", cluster.settings.get("message.timeout.ms", 0))) or 10_000
         timeouts = {"message.timeout.ms": self.timeout_ms, "delivery.timeout.ms": self.timeout_ms}
@@ -66,11 +67,16 @@ class Writer:
         before = len(results)
         try:
             for record in records:
-                if now() > deadline:
-                    return False
                 fields = {"headers": record.headers(), "timestamp": record.timestamp()[1]}
                 fields["on_delivery"] = lambda error, copy, record=record: results.append((record, error, copy.offset()))
-                producer.produce(record.topic(), record.value(), record.key(), record.partition(), **fields)
+                while True:
+                    if now() > deadline:
+                        return False
+                    try:
+                        producer.produce(record.topic(), record.value(), record.key(), record.partition(), **fields)
+                        break
+                    except BufferError:
+                        producer.poll(0.1)
             producer.flush()
         except KafkaException as error:
             sys.exit(rejection(error, records))

@@ -50,7 +50,7 @@ struct ImportOffsets: AsyncParsableCommand {
                 let committed = try await client.committedOffsets(of: name)
                 plans.append(try await Self.plan(lines, name, committed, translation, skipMissing: skipMissing, client))
             }
-            if let warning = translation.warning { Console.note(warning) }
+            for warning in translation.warnings { Console.note(warning) }
             for ((name, lines), plan) in zip(groups, plans) {
                 if execute { try await Self.commit(plan, lines, name, client) }
                 switch output {

@@ -18,8 +18,8 @@ struct OffsetTranslation {
     private var wanted: [TopicPartition: Set<Int64>] = [:]
     /// By the id of the source topic.
     private var sources: [TopicPartition: [String: Source]] = [:]
-    /// Which offsets may point to other records, because there is no mapping for them.
-    private(set) var warning: String?
+    /// Which offsets may point to other records, because they have no mapping or their cluster is unknown.
+    private(set) var warnings: [String] = []
 
     /// Translates nothing.
     init() {}
@@ -44,14 +44,22 @@ struct OffsetTranslation {
             guard error.code == .topicAuthorizationFailed, foreign.allSatisfy({ $0.cluster == nil }) else {
                 throw .invalid("cannot read the offset mapping of `copy-records`: \(error). \(Self.advice)")
             }
-            if !foreign.isEmpty { warning = "no offset is translated, because you may not read topic \(CopiedSpan.topicName)" }
+            if !foreign.isEmpty { warnings = ["no offset is translated, because you may not read topic \(CopiedSpan.topicName)"] }
             return
         }
         let unmapped = Set(foreign.map(\.place).filter { sources[$0] == nil }).sorted()
         if !unmapped.isEmpty {
-            warning =
+            warnings.append(
                 "the offsets of \(unmapped.abridged) are not translated, because `copy-records` has not copied these partitions. "
-                + "Offsets of another cluster are right only if it has the same records at the same offsets"
+                + "Offsets of another cluster are right only if it has the same records at the same offsets")
+        }
+        let isGuess = lines.contains { line in
+            line.cluster == nil && sources[line.place]?.values.contains { $0.translated[line.offset] != line.offset } == true
+        }
+        if isGuess {
+            warnings.append(
+                "the file does not name its cluster, so its offsets are taken for those of the cluster that the records were copied from. "
+                    + "If they are this cluster's own, give --no-translate")
         }
     }
 

@@ -103,7 +103,8 @@ struct ResetOffsets: AsyncParsableCommand {
     func run() async throws {
         if let toCommitOf, case .timestamp(let time)? = StartPoint(argument: toCommitOf) { return try await rewind(to: time) }
         if let toGroup { return try await copy(from: toGroup) }
-        let target = try target()
+        let lines = try fromFile.map { try fileLines($0) } ?? []
+        let target = try target(lines)
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
             try GroupMessages.requireNoMembers(description, to: "resetting offsets")
@@ -113,6 +114,7 @@ struct ResetOffsets: AsyncParsableCommand {
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
+            try await noteOtherCluster(of: lines, client)
             if committed.isEmpty, creation == nil {
                 Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
             }
@@ -168,16 +170,27 @@ struct ResetOffsets: AsyncParsableCommand {
         creation?.report(executed: execute)
     }
 
-    private func target() throws -> ResetTarget {
+    private func target(_ lines: [OffsetLine]) throws -> ResetTarget {
         if toEarliest { return .earliest }
         if toLatest { return .latest }
         if let toOffset { return .offset(toOffset) }
         if let shiftBy { return .shift(shiftBy) }
         if let toDatetime, case .timestamp(let time)? = StartPoint(argument: toDatetime) { return .time(time) }
-        guard let fromFile else { throw ValidationError("no target was named") }
-        let lines = try OffsetLine.readFile(fromFile).filter { $0.group == nil || $0.group == group }
-        if lines.isEmpty { throw KafkaClientError.invalid("\(fromFile) has no offsets for group \(group)") }
+        if lines.isEmpty { throw ValidationError("no target was named") }
         return .each(Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last })
+    }
+
+    private func fileLines(_ path: String) throws -> [OffsetLine] {
+        let lines = try OffsetLine.readFile(path).filter { $0.group == nil || $0.group == group }
+        if lines.isEmpty { throw KafkaClientError.invalid("\(path) has no offsets for group \(group)") }
+        return lines
+    }
+
+    private func noteOtherCluster(of lines: [OffsetLine], _ client: KafkaClient) async throws {
+        guard lines.contains(where: { $0.cluster != nil }) else { return }
+        let own = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.clusterID
+        guard lines.contains(where: { $0.cluster != nil && $0.cluster != own }) else { return }
+        Console.note("the file is from another cluster, and a reset does not translate offsets: after `copy-records`, use `groups import`")
     }
 
     private func places(
