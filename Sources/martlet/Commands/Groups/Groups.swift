@@ -22,5 +22,5 @@ struct Groups: ParsableCommand {
         subcommands: [
             ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, DeleteOffsets.self,
             ShowOffsetHistory.self, UndoReset.self, ExportOffsets.self, ImportOffsets.self,
-        ])
+        ], aliases: ["group"])
 }
