@@ -51,7 +51,7 @@ struct OffsetTranslation {
         if !unmapped.isEmpty {
             warnings.append(
                 "the offsets of \(unmapped.abridged) are not translated, because `copy-records` has not copied these partitions. "
-                + "Offsets of another cluster are right only if it has the same records at the same offsets")
+                    + "Offsets of another cluster are right only if it has the same records at the same offsets")
         }
         let isGuess = lines.contains { line in
             line.cluster == nil && sources[line.place]?.values.contains { $0.translated[line.offset] != line.offset } == true
