@@ -84,7 +84,7 @@ def test_topic_settings_are_listed_and_suggested(shell: Shell, node: Node) -> No
     assert "the topic setting is retention.ms" in shell.error("topics", "alter", "orders", "-c", "log.retention.hours=1", "-b", node.address)
 
 
-@pytest.mark.parametrize("words", ["topics describe ordrs", "consume ordrs", "produce ordrs value", "groups reset-offsets app --to-earliest --topic ordrs"])
+@pytest.mark.parametrize("words", ["topics describe ordrs", "consume ordrs", "produce ordrs --value v", "groups reset-offsets app --to-earliest --topic ordrs"])
 def test_a_mistyped_topic_is_not_retried(shell: Shell, node: Node, words: str) -> None:
     # A command that retried until its timeout would exceed the test's deadline.
     error = shell.error(*words.split(), "-b", node.address, "--timeout", 10 * DEADLINE)
