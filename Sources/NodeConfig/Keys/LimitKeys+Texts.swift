@@ -208,10 +208,6 @@ extension LimitKeys {
         yet, unless the group rebalances first. Many clients try no other node until one or two requests have timed out, each \
         after 30 s.
         """,
-        "limits.journal.direct-bytes-max": """
-        Bytes of the largest write that bypasses the page cache, on ext4 and XFS. Larger writes use the page cache, and so do all with \
-        a limit of 1.
-        """,
         "limits.journal.free-bytes-reserve": """
         Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a \
         quarter of it. Votes, deletions and writes that were already accepted continue down to a sixteenth, and then use the \
@@ -312,7 +308,7 @@ extension LimitKeys {
         its share of this.
         """,
         "limits.record-log.open-files-max": """
-        Segment files that a node keeps open, or half of its open file limit if that is less. At the limit it closes a file that \
+        Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that \
         has not been written recently, and opens it again on demand.
         """,
         "limits.record-log.producers-max": """
