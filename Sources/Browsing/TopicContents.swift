@@ -1,11 +1,14 @@
 package import KafkaClient
 
-/// The offsets and sizes of the partitions of many topics. Each leader is queried once, and a failure omits only its partitions.
+/// The offsets and sizes of the partitions of many topics. A failure omits only the remaining partitions of one leader.
 package struct TopicContents: Sendable {
     /// By topic name and partition index.
     package private(set) var partitions: [String: [Int32: PartitionContents]] = [:]
     /// Messages that explain why partitions are missing.
     package private(set) var problems: [String] = []
+
+    /// Partitions per request. The limit keeps one request from occupying a core of the node for long.
+    private static let batch = 1000
 
     package init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
         var byLeader: [Int32: [TopicPartition]] = [:]
@@ -16,8 +19,10 @@ package struct TopicContents: Sendable {
         }
         for (leader, places) in byLeader.sorted(by: { $0.key < $1.key }) {
             do throws(KafkaClientError) {
-                for (place, held) in try await client.contents(of: places, ledBy: leader) {
-                    partitions[place.topic, default: [:]][place.partition] = held
+                for first in stride(from: 0, to: places.count, by: Self.batch) {
+                    for (place, held) in try await client.contents(of: Array(places[first...].prefix(Self.batch)), ledBy: leader) {
+                        partitions[place.topic, default: [:]][place.partition] = held
+                    }
                 }
             } catch {
                 problems.append("partition details from node \(leader) are unavailable: \(error)")

@@ -31,26 +31,15 @@ struct DescribeLogDirsHandler: RequestHandler {
                     $0.results = [.with { $0.errorCode = .policyViolation }]
                 })
         }
-        let places = places(message)
-        var byCore: [Int: [RaftGroupID]] = [:]
-        for place in places { byCore[shared.owner(of: place.group), default: []].append(place.group) }
-        let survey = LogDirSurvey(open: byCore.count + 1) { usages, space in
-            respond(places, usages, space, message.includeCompaction, request)
+        LogDirSurvey(of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, shared: shared, partitions: partitions) {
+            topics in
+            runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { respond(topics, $0, request) })
         }
-        for (owner, groups) in byCore.sorted(by: { $0.key < $1.key }) {
-            partitions.usage(of: groups, onCore: owner) { survey.add(zip(groups, $0)) }
-        }
-        runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { survey.add($0) })
+        .step()
     }
 
-    private struct Place {
-        var topic: String
-        var index: Int32
-        var group: RaftGroupID
-    }
-
-    /// The requested partitions that have a replica on this node. A null topic list requests all.
-    private func places(_ message: DescribeLogDirsRequest) -> [Place] {
+    /// The requested topics that exist. A null topic list requests all.
+    private func asked(_ message: DescribeLogDirsRequest) -> [LogDirSurvey.Asked] {
         let image = cluster.metadata
         let asked: [(String, Set<Int32>?)] =
             message.topics.map { topics in
@@ -59,35 +48,15 @@ struct DescribeLogDirsHandler: RequestHandler {
                 for topic in topics { indices[topic.topic, default: []].formUnion(topic.partitions) }
                 return indices.inOrder.map { ($0.name, $0.value) }
             } ?? image.topicNamesInOrder.map { ($0, nil) }
-        return asked.flatMap { name, indices -> [Place] in
-            guard let topic = image.topics[name] else { return [] }
-            return topic.partitions.enumerated().compactMap { index, partition in
-                guard partition.replicas.contains(shared.node), indices?.contains(Int32(index)) ?? true else { return nil }
-                return Place(topic: name, index: Int32(index), group: partition.group)
-            }
-        }
+        return asked.compactMap { name, indices in image.topics[name].map { LogDirSurvey.Asked(topic: $0, indices: indices) } }
     }
 
-    private func respond(
-        _ places: [Place], _ usages: [RaftGroupID: PartitionUsage], _ space: VolumeSpace, _ withCompaction: Bool, _ request: Request
-    ) {
+    private func respond(_ topics: LogDirSurvey.Topics, _ space: VolumeSpace, _ request: Request) {
         var directory = DescribeLogDirsResponse.DescribeLogDirsResult()
         directory.logDir = shared.logDirectory
         directory.totalBytes = space.total
         directory.usableBytes = space.usable
-        for place in places {
-            guard let usage = usages[place.group] else { continue }
-            if directory.topics.last?.name != place.topic { directory.topics.append(.with { $0.name = place.topic }) }
-            directory.topics[directory.topics.count - 1].partitions.append(
-                .with {
-                    $0.partitionIndex = place.index
-                    $0.partitionSize = usage.bytes
-                    guard withCompaction, let compaction = usage.compaction else { return }
-                    $0.dirtyBytes = compaction.dirtyBytes
-                    $0.compactedBytes = compaction.savedBytes
-                    $0.compactedAtMs = compaction.last?.milliseconds ?? -1
-                })
-        }
+        directory.topics = topics
         request.respond(DescribeLogDirsResponse.with { $0.results = [directory] })
     }
 }

@@ -1,35 +1,94 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaMessages
 import Storage
 
-/// Collects the partition sizes from several cores, and the size of the volume. Confined to the request's core.
+/// Collects the sizes of partitions from the cores that own them. Confined to the request's core.
+///
+/// It works through the partitions in slices, so that a node with many of them serves other requests in between.
 final class LogDirSurvey {
-    private var open: Int
-    private var usages: [RaftGroupID: PartitionUsage] = [:]
-    private var space = VolumeSpace()
-    private let done: ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void
-
-    ///
-    /// - Parameter open: the number of results to wait for.
-    init(open: Int, done: @escaping ([RaftGroupID: PartitionUsage], VolumeSpace) -> Void) {
-        self.open = open
-        self.done = done
+    struct Asked {
+        var topic: TopicRecord
+        /// Nil for all of the topic's partitions.
+        var indices: Set<Int32>?
     }
 
-    func add(_ answers: some Sequence<(RaftGroupID, PartitionUsage?)>) {
-        for (group, usage) in answers { usages[group] = usage }
-        count()
+    private struct Place {
+        var topic: String
+        var index: Int32
+        var group: RaftGroupID
     }
 
-    func add(_ space: VolumeSpace) {
-        self.space = space
-        count()
+    typealias Topics = [DescribeLogDirsResponse.DescribeLogDirsTopic]
+
+    private let runtime: CoreRuntime
+    private let shared: GatewayShared
+    private let partitions: PartitionClient
+    private let withCompaction: Bool
+    private let done: (Topics) -> Void
+    private var asked: ArraySlice<Asked>
+    /// The next partition of the first topic in `asked`.
+    private var nextIndex = 0
+    private var topics: Topics = []
+
+    init(
+        of asked: [Asked], withCompaction: Bool, runtime: CoreRuntime, shared: GatewayShared, partitions: PartitionClient,
+        done: @escaping (Topics) -> Void
+    ) {
+        (self.asked, self.withCompaction, self.done) = (asked[...], withCompaction, done)
+        (self.runtime, self.shared, self.partitions) = (runtime, shared, partitions)
     }
 
-    private func count() {
-        open -= 1
-        if open == 0 { done(usages, space) }
+    /// Surveys the next slice, and then continues by itself.
+    func step() {
+        let places = takeSlice()
+        let byCore = Dictionary(grouping: places.indices) { shared.owner(of: places[$0].group) }
+        var usages = [PartitionUsage?](repeating: nil, count: places.count)
+        var open = byCore.count
+        guard open > 0 else { return proceed() }
+        for (core, positions) in byCore.sorted(by: { $0.key < $1.key }) {
+            partitions.usage(of: positions.map { places[$0].group }, onCore: core) { [self] found in
+                for (position, usage) in zip(positions, found) { usages[position] = usage }
+                open -= 1
+                guard open == 0 else { return }
+                for case (let place, let usage?) in zip(places, usages) { add(usage, of: place) }
+                proceed()
+            }
+        }
+    }
+
+    private func proceed() {
+        guard !asked.isEmpty else { return done(topics) }
+        _ = runtime.setTimer(at: runtime.now + .milliseconds(1)) { self.step() }
+    }
+
+    /// The next requested partitions that have a replica on this node.
+    private func takeSlice() -> [Place] {
+        var places: [Place] = []
+        while let next = asked.first, places.count < max(1, shared.limits.raft.groupsPerTurn) {
+            if nextIndex < next.topic.partitions.count {
+                let (partition, index) = (next.topic.partitions[nextIndex], Int32(nextIndex))
+                if partition.replicas.contains(shared.node), next.indices?.contains(index) ?? true {
+                    places.append(Place(topic: next.topic.name, index: index, group: partition.group))
+                }
+            }
+            nextIndex += 1
+            if nextIndex >= next.topic.partitions.count { (asked, nextIndex) = (asked.dropFirst(), 0) }
+        }
+        return places
+    }
+
+    private func add(_ usage: PartitionUsage, of place: Place) {
+        if topics.last?.name != place.topic { topics.append(.with { $0.name = place.topic }) }
+        var partition = DescribeLogDirsResponse.DescribeLogDirsPartition()
+        (partition.partitionIndex, partition.partitionSize) = (place.index, usage.bytes)
+        if withCompaction, let compaction = usage.compaction {
+            partition.dirtyBytes = compaction.dirtyBytes
+            partition.compactedBytes = compaction.savedBytes
+            partition.compactedAtMs = compaction.last?.milliseconds ?? -1
+        }
+        topics[topics.count - 1].partitions.append(partition)
     }
 }
 
