@@ -31,7 +31,9 @@ struct DescribeLogDirsHandler: RequestHandler {
                     $0.results = [.with { $0.errorCode = .policyViolation }]
                 })
         }
-        LogDirSurvey(of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, shared: shared, partitions: partitions) {
+        LogDirSurvey(
+            of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, shared: shared, partitions: partitions
+        ) {
             topics in
             runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { respond(topics, $0, request) })
         }

@@ -56,7 +56,10 @@ extension Route {
         Route {
             LeaveGroupHandler(runtime: $0.runtime, shared: $0.shared, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects)
         },
-        Route { ListGroupsHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, workers: $0.workers) },
+        Route {
+            ListGroupsHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, workers: $0.workers)
+        },
         Route { OffsetCommitHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
         Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
         Route { OffsetFetchHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
