@@ -22,7 +22,7 @@ struct Doctor: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "table (text) or json.") var output: OutputFormat = .table
+    @Option(name: .shortAndLong, help: "table (text) or json.") var output: OutputFormat = .table
 
     private struct Page: Encodable {
         var isWell: Bool
@@ -34,7 +34,7 @@ struct Doctor: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var options = try cluster.client()
+        var options = try await cluster.settledClient()
         let patience = min(options.requestTimeout, .seconds(5))
         options.connectTimeout = patience
         options.requestTimeout = patience
