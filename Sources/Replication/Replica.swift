@@ -22,8 +22,8 @@ public final class Replica {
     var hasToldOfStall = false
     /// Whether a checkpoint failure has been logged, and no checkpoint has succeeded since.
     var hasToldOfCheckpoint = false
-    /// Ticks since the replica last applied an entry.
-    var idleTicks = 0
+    /// The ``Ticker``'s round in which the replica last applied an entry.
+    var idleSinceRound = 0
     /// The term of the last applied entry. A leader serves once this is its own term.
     var appliedTerm = Term.zero
     /// For diagnostics: how many terms' leaders this replica has known. `ledTerm` is the newest such term.

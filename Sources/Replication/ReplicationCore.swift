@@ -260,7 +260,7 @@ public final class ReplicationCore {
 
     private func didApply(through position: LogPosition, _ replica: Replica) {
         replica.appliedTerm = position.term
-        replica.idleTicks = 0
+        replica.idleSinceRound = ticker.round
         replica.raft.applied(through: position.index)
         replica.raft.compact(to: max(compactionPoint(of: replica), replica.machine.snapshotOnlyThrough))
         if let took = replica.finishTimed(through: position.index) {

@@ -28,13 +28,13 @@ final class Ticker {
     /// The time between two rounds: the length of a Raft tick.
     private static let interval: Duration = .milliseconds(50)
     /// A group that applied nothing for so many rounds goes to sleep.
-    private static let idleTicksMax = 20
+    private static let idleRoundsMax = 20
 
     private let ticksMax: Int
     private var queues = Queue.allCases.map { _ in Deque<Entry>() }
     /// The entries of each queue that are not void.
     private var counts = Queue.allCases.map { _ in 0 }
-    private var round = 0
+    private(set) var round = 0
     /// When the next round is due. Nil while all groups sleep.
     private(set) var next: Instant?
 
@@ -70,18 +70,18 @@ final class Ticker {
         guard let due = next, due <= now else { return }
         next = nil
         round += 1
+        let limit = core.featureLevel >= FeatureLevel.stretchedTicks ? ticksMax : .max
         let electing = counts[Queue.electing.rawValue]
         // A follower counts the leaderless partitions too: their leaders are awake, and send their heartbeats that much less often.
-        let stretch = stretch(for: electing + counts[Queue.led.rawValue])
+        let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], limit)
         let ticked =
-            take(from: .control, stretch: 1, atMost: .max) + take(from: .electing, stretch: self.stretch(for: electing), atMost: ticksMax)
-            + take(from: .led, stretch: stretch, atMost: ticksMax)
+            take(from: .control, stretch: 1, atMost: .max) + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
+            + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
         for replica in ticked {
-            let rounds = replica.group.isPartition ? stretch : 1
             // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
-            replica.raft.tick(sparesHeartbeats: rounds <= 2)
-            letSleep(replica, after: rounds, living)
+            replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition)
+            letSleep(replica, living)
             let raft = replica.raft.look()
             if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.slowDisks.slow.isEmpty { core.markDirty(replica) }
         }
@@ -94,7 +94,7 @@ final class Ticker {
     }
 
     /// The rounds between two ticks of a partition, if so many are awake.
-    private func stretch(for count: Int) -> Int { max(0, count - 1) / ticksMax + 1 }
+    private static func stretch(for count: Int, _ limit: Int) -> Int { max(0, count - 1) / limit + 1 }
 
     /// Moves the replicas that have waited for `stretch` rounds to the end of their queue, and returns them.
     private func take(from queue: Queue, stretch: Int, atMost limit: Int) -> [Replica] {
@@ -109,10 +109,8 @@ final class Ticker {
     }
 
     /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
-    private func letSleep(_ replica: Replica, after rounds: Int, _ living: Set<NodeID>) {
-        guard case .leader = replica.announcedRole else { return }
-        replica.idleTicks += rounds
-        guard replica.idleTicks >= Self.idleTicksMax else { return }
+    private func letSleep(_ replica: Replica, _ living: Set<NodeID>) {
+        guard case .leader = replica.announcedRole, round - replica.idleSinceRound >= Self.idleRoundsMax else { return }
         let (own, last) = (replica.core.voter, replica.raft.last.index)
         guard replica.raft.configuration.voters.allSatisfy({ $0 == own || living.contains($0.node) }),
             // A member that is still catching up needs the leader awake, however slow it is.
@@ -127,7 +125,7 @@ final class Ticker {
             guard let replica = core.replicas[group], case .leader = replica.announcedRole, replica.raft.isQuiescent,
                 replica.raft.configuration.hasMember(on: node)
             else { continue }
-            replica.idleTicks = 0
+            replica.idleSinceRound = round
             replica.raft.wake()
             core.markDirty(replica)
         }
