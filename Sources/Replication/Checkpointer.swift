@@ -33,6 +33,11 @@ final class Checkpointer {
         beginWaiting(after: jobs, on: core)
     }
 
+    /// Bypasses the queue, so that the checkpoint precedes the caller's next background job.
+    func beginAtOnce(_ group: RaftGroupID, on core: ReplicationCore) {
+        if let job = begin(group, always: false, on: core) { core.environment.backgroundLane.run(job) }
+    }
+
     /// Calls `done` on the background thread when the requested checkpoints have run, or those that could begin before the deadline.
     func finishAll(until deadline: Instant, on core: ReplicationCore, then done: @escaping @Sendable () -> Void) {
         self.deadline = deadline

@@ -1,4 +1,5 @@
 import Environment
+import Gateway
 package import Journal
 import Replication
 package import Storage
@@ -44,9 +45,8 @@ extension NodeCore {
         let slice = groups.prefix(max(1, context.node.configuration.limits.raft.groupsPerTurn))
         let (reports, rest) = (earlier + [slice.compactMap { engine.report($0) }], groups.dropFirst(slice.count))
         guard !rest.isEmpty else { return done(reports) }
-        // A job that the core posted to itself would run before the core reads its sockets again.
-        context.environment.readLane.run { [inbox = context.node.inboxes[index]] in
-            inbox.post { $0.reportPartitions(rest, after: reports, done: done) }
+        _ = gateway.runtime.setTimer(at: gateway.runtime.now + .milliseconds(1)) { [weak self] in
+            self?.reportPartitions(rest, after: reports, done: done)
         }
     }
 }

@@ -173,7 +173,8 @@ extension ReplicationCore {
     /// - Returns: whether this node still leads the group although another node could.
     public func resign(from group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], replica.raft.role == .leader else { return false }
-        let heirs = replica.raft.replicas.filter { $0.isVoter && $0.isActive && !nodes.isLost($0.id.node) }
+        // The quorum check clears `isActive` until the next response, and a sleeping group gets none.
+        let heirs = replica.raft.replicas.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !nodes.isLost($0.id.node) }
         let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
         transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
         return !heirs.isEmpty

@@ -262,7 +262,7 @@ extension ReplicationCore {
         replica.fetch?.isSaving = true
         let group = replica.group
         // The saved records continue the state machine's current state, so checkpoint that first, on the same thread.
-        self.checkpoint([group])
+        checkpointer.beginAtOnce(group, on: self)
         let serial = fetch.serial
         runOnLane(checkpoint, "saving a snapshot of Raft group \(group)") { core, outcome in
             guard let replica = core.replica(group), replica.fetch?.serial == serial else { return }
