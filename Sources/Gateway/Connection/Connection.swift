@@ -34,6 +34,7 @@ package final class Connection {
     var quotas = ConnectionQuotas()
     var fetches = ConnectionFetches()
     var produces = ConnectionProduces()
+    var workerResponses = WorkerResponses()
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?
     /// Set while a connection of a single-address listener is open.
@@ -293,7 +294,7 @@ extension Connection {
         let limits = coreConnections.limits
         return !isThrottled && !authentication.isVerifying && output.isWritable && answers.count < limits.requestsInFlightMax
             && answers.requestBytes < limits.requestBytesInFlightMax && answers.heldBytes < limits.answerBytesMax
-            && (produces.backlog?.acceptsMore ?? true) && memory.hasRoom
+            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty && memory.hasRoom
     }
 
     /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
@@ -301,7 +302,7 @@ extension Connection {
         let limits = coreConnections.limits
         return !isThrottled && !authentication.isVerifying && output.isWritable && answers.count <= limits.requestsInFlightMax / 2
             && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
-            && (produces.backlog?.acceptsMore ?? true)
+            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty
     }
 
     /// Serves what an unauthenticated client has sent. See ``CoreConnections/serveUnauthenticatedSoon(_:)``.
@@ -362,6 +363,7 @@ extension Connection {
 
     /// Releases the connection's memory, and notifies the core.
     private func ended(_ reason: CloseReason) {
+        workerResponses.abandon()
         state = .closed
         produces.backlog?.connectionClosed()
         memory.releaseAll()

@@ -40,14 +40,17 @@ extension Request {
         _ message: Message, on workers: RequestWorkers, filling fill: @escaping @Sendable (inout Message) -> Void
     ) {
         guard connection.isOpen else { return }
-        workers.run(for: self, isLarge: true) { [message = completed(message), id = responseID, version] in
+        let abandonment = connection.workerResponses.begin()
+        workers.run(for: self, isLarge: true) { [message = completed(message), id = responseID, version] () -> Encoded? in
+            guard !abandonment.isSet else { return nil }
             var message = message
             fill(&message)
             var writer = WireWriter(capacity: 4096)
             writer.shortensStrings = true
             return Self.encode(message, id: id, version: version, with: &writer)
         } done: { encoded, _ in
-            if connection.isOpen { send(encoded) }
+            connection.workerResponses.end()
+            if let encoded, connection.isOpen { send(encoded) }
         }
     }
 
