@@ -131,3 +131,8 @@ final class Ticker {
         }
     }
 }
+
+extension FeatureLevel {
+    /// Every node slows its Raft timeouts when many partitions are awake, so leaders may slow their heartbeats.
+    static let stretchedTicks = FeatureLevel.filesOnDemand
+}
