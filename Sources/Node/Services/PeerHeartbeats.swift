@@ -10,6 +10,10 @@ final class PeerHeartbeats: CoreService {
     /// A node that has sent nothing for this long is lost. A node whose process ends is lost at once, because its connections break.
     private static let silenceMax: Duration = .milliseconds(500)
 
+    /// With more partitions, `silenceMax` grows in proportion. Each loss and return of a node makes all nodes visit all their partitions,
+    /// which must not silence them for long enough to be lost themselves.
+    private static let partitionsPerSilence = 20_000
+
     private let context: CoreContext
     private var lastSent: Instant?
     /// Whether heartbeats were sent in the current turn. Later services in the list use it to run at the same pace.
@@ -29,7 +33,8 @@ final class PeerHeartbeats: CoreService {
         if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
         (lastSent, didBeat) = (now, true)
         for peer in peers { node.peers.send(PeerFrame(), to: peer) }
-        for silent in node.nodes.loseSilent(since: now + (.zero - Self.silenceMax)) { node.lost(silent) }
+        let silence = Self.silenceMax * max(1, context.gateway.metadata.partitionCount / Self.partitionsPerSilence)
+        for silent in node.nodes.loseSilent(since: now + (.zero - silence)) { node.lost(silent) }
         return now + Self.interval
     }
 
