@@ -58,6 +58,7 @@ package final class NodeCore: CoreBody {
             isHome ? PeerAddressUpdater(node) : nil,
             isHome ? SecurityLog(node) : nil,
             partitions,
+            isHome ? MetadataCheckpointer(context.replication) : nil,
             isHome ? JournalEraser(node, at: now) : nil,
             SegmentEraser(context, at: now),
             diskWatch,
