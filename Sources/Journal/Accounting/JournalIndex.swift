@@ -173,16 +173,19 @@ struct JournalIndex: Sendable {
     }
 
     /// The groups whose oldest live entry, hard state or mark is in `segment`, sorted by id.
-    func living(in segment: SegmentUse) -> [GroupPlaces] {
-        guard segment.liveRecords > 0 else { return [] }
+    func living(in segment: SegmentUse) -> some Sequence<GroupPlaces> {
         let number = segment.number
-        let found = Set(segment.slots).compactMap { slot -> GroupPlaces? in
-            guard let places = places[slot] else { return nil }
+        var found: [(group: RaftGroupID, slot: Int)] = []
+        var isSeen = [Bool](repeating: false, count: segment.liveRecords > 0 ? places.count : 0)
+        for slot in segment.slots where segment.liveRecords > 0 && !isSeen[slot] {
+            isSeen[slot] = true
+            guard let places = places[slot] else { continue }
             let lives =
                 places.hardState?.segment == number || places.released?.segment == number || places.entries.first?.segment == number
-            return lives ? places : nil
+            if lives { found.append((places.group, slot)) }
         }
-        return found.sorted { $0.group < $1.group }
+        // Callers often need only the first few of very many groups.
+        return found.sorted { $0.group < $1.group }.lazy.compactMap { [places] in places[$0.slot] }
     }
 }
 

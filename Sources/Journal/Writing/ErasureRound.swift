@@ -78,6 +78,8 @@ struct ErasureRound: Sendable {
         status.pinning = []
         for segment in index.segments where segment.number < below {
             for places in index.living(in: segment) where seen.insert(places.group).inserted {
+                // What is not moved now is moved once these groups are released.
+                if status.pinning.count == Self.pinningMax { return result }
                 let isPinning = places.entries.first.map { $0.segment < below } ?? false
                 if isPinning, status.pinning.count < Self.pinningMax { status.pinning.append(places.group) }
                 guard bytes < min(bytesMax, freeBytes) else { continue }
