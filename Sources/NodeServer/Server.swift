@@ -214,9 +214,11 @@ package struct Server {
     /// Steps the recovery survey once a second, until cancelled.
     private func surveyForRecovery(_ node: Node) async {
         var survey = RecoverySurvey(node)
+        var stepTime = Duration.zero
         while !Task.isCancelled {
-            await pause(.seconds(1))
-            survey.step()
+            // A step may visit every partition.
+            await pause(min(.seconds(10), max(.seconds(1), stepTime * 50)))
+            stepTime = ContinuousClock().measure { survey.step() }
         }
     }
 

@@ -70,6 +70,9 @@ public final class Replica {
         leaderlessSince = core.environment.clock.now
     }
 
+    /// Reads from the Raft member in a pass over many replicas. Reading `raft` directly copies all of it.
+    func peek<Value>(_ read: (inout RaftGroup) -> Value) -> Value { read(&raft) }
+
     /// The node that hosts this replica.
     public var node: NodeID { raft.id.node }
     public var term: Term { raft.term }

@@ -47,8 +47,12 @@ struct MajorityWatch {
 
     private static func describe(_ image: MetadataImage, _ presence: Presence) -> [String] {
         var lacks: [[NodeID]: Lack] = [:]
+        let here = [presence.own] + presence.living
         func note(_ replicas: [NodeID], _ change: (inout Lack) -> Void) {
-            guard presence.lacksMajority(replicas) else { return }
+            // A short array is much faster to search than a set, and nearly all partitions end here.
+            var present = 0
+            for node in replicas where here.contains(node) { present += 1 }
+            guard present <= replicas.count / 2 else { return }
             let missing = replicas.filter { !presence.isHere($0) }.sorted()
             if presence.mayBeLedElsewhere(replicas) { lacks[missing, default: Lack()].mayBeLedElsewhere = true }
             change(&lacks[missing, default: Lack()])

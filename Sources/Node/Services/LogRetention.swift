@@ -7,8 +7,9 @@ import Storage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
 final class LogRetention: CoreService {
-    /// The time between two rounds over all partitions. An obsolete file waits no longer than this.
+    /// The time between two rounds over all partitions. With very many it is longer: see `roundStretch`.
     static let roundInterval: Duration = .seconds(10)
+    private static let partitionsPerInterval = 10_000
     /// As in Kafka, the first check comes soon after the start. Otherwise a node that restarts often would never apply retention.
     private static let firstRetention: Duration = .seconds(30)
 
@@ -38,7 +39,7 @@ final class LogRetention: CoreService {
     func turn(at now: Instant) -> Instant? {
         let (isRound, isRetention) = (now >= nextRound, now >= nextRetention)
         if pass == nil, isRound || isRetention {
-            if isRound { nextRound = now + Self.roundInterval }
+            if isRound { nextRound = now + Self.roundInterval * roundStretch }
             if isRetention { nextRetention = now + retentionInterval }
             pass = Pass(isRound: isRound, isRetention: isRetention, waiting: context.replication.groups[...], nextSlice: now)
         }
@@ -50,6 +51,12 @@ final class LogRetention: CoreService {
             if slice.count == current.waiting.count { endPass() }
         }
         return pass?.nextSlice ?? min(nextRound, nextRetention)
+    }
+
+    /// Rounds over very many partitions are rarer, unless they may have to free disk space.
+    private var roundStretch: Int {
+        let stretch = context.engine.count / Self.partitionsPerInterval
+        return stretch > 1 && !features.usesArchive && context.replication.hasSpaceForRecords ? stretch : 1
     }
 
     private func endPass() {

@@ -88,11 +88,13 @@ final class ReplicaSteering: CoreService {
     private func beginRound(_ image: MetadataImage, renewed: Set<NodeID>) -> [RaftGroupID] {
         let current = Circumstances(metadataVersion: image.version, presenceVersion: context.replication.presenceVersion, renewed: renewed)
         if current != circumstances { agenda.watchAll() }
+        // Which replicas belong here does not depend on which nodes are up.
+        let isOnlyPresenceNew = current.metadataVersion == circumstances?.metadataVersion && current != circumstances
         circumstances = current
         let groups = context.replication.groups
         // The ids of the partitions lie between those of the two kinds of shards.
         let own = groups.trimming { !$0.isPartition }
-        if agenda.begin(all: own, active: context.replication.activeLeaderships) { hasAssignedReplicas = false }
+        if agenda.begin(all: own, active: context.replication.activeLeaderships), !isOnlyPresenceNew { hasAssignedReplicas = false }
         handOversLeft = max(Self.handOversMin, own.count / Self.groupsPerHandOver)
         return Array(groups[..<own.startIndex] + groups[own.endIndex...])
     }

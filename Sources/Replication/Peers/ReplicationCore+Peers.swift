@@ -112,5 +112,5 @@ extension Configuration {
 
 extension Replica {
     /// Whether this leader knows that a member on `node` has part of the log.
-    fileprivate func hasReached(_ node: NodeID) -> Bool { raft.replicas.contains { $0.id.node == node && $0.match > .zero } }
+    fileprivate func hasReached(_ node: NodeID) -> Bool { peek { $0.replicas }.contains { $0.id.node == node && $0.match > .zero } }
 }

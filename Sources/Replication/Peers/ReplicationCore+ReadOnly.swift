@@ -11,13 +11,16 @@ extension ReplicationCore {
         presence = nodes.presence(seenBy: voter.node)
         guard presence != before else { return }
         presenceVersion += 1
+        var last: (configuration: Configuration, isOrphaned: Bool, wasOrphaned: Bool)?
         for group in groups {
             guard let replica = replicas[group] else { continue }
-            if isOrphaned(replica, presence) {
+            let configuration = replica.peek { $0.configuration }
+            if last?.configuration != configuration { last = (configuration, isOrphaned(replica, presence), isOrphaned(replica, before)) }
+            if last?.isOrphaned == true {
                 // Fail writes at once instead of after an election timeout.
                 if replica.raft.role == .leader { replica.raft.abdicate() } else { replica.raft.forgetLeader() }
                 markDirty(replica)
-            } else if replica.raft.leader == nil, isOrphaned(replica, before) {
+            } else if last?.wasOrphaned == true, replica.raft.leader == nil {
                 // Enough voters are back: elect a leader without waiting for an election timeout.
                 elect(replica)
             }
@@ -26,7 +29,7 @@ extension ReplicationCore {
 
     /// Whether the group cannot have a leader, not even one that is unreachable from this node.
     private func isOrphaned(_ replica: Replica, _ presence: Presence) -> Bool {
-        let configuration = replica.raft.configuration
+        let configuration = replica.peek { $0.configuration }
         return presence.isOrphaned(configuration.voters.lazy.map(\.node))
             || configuration.isJoint && presence.isOrphaned(configuration.outgoing.lazy.map(\.node))
     }
@@ -34,8 +37,8 @@ extension ReplicationCore {
     /// Decides whether this node serves a group read-only because it cannot have a leader.
     /// - Returns: the newest term that had a leader, or nil if this node does not serve the group.
     func readOnlyTerm(of replica: Replica) -> Term? {
-        guard replica.group.isPartition, replica.raft.configuration.isVoter(voter), !replica.isBusyWithSnapshot,
-            isOrphaned(replica, presence),
+        guard replica.group.isPartition, isOrphaned(replica, presence), replica.raft.configuration.isVoter(voter),
+            !replica.isBusyWithSnapshot,
             replica.raft.configuration.voters.lazy.map(\.node).filter(presence.isHere).min() == voter.node
         else { return nil }
         // Every entry was appended by a leader of its term, so that term had a leader.

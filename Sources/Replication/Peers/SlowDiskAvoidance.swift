@@ -16,8 +16,11 @@ public struct SlowDiskAvoidance {
         core.slowDisks = disks
         let hasNewSlowNode = !disks.slow.isSubset(of: before.slow)
         guard hasNewSlowNode || disks.slow.contains(own) || before.slow.contains(own) else { return }
+        // A repeated call only retries transfers. The other partitions adapt whenever they have work.
+        let skipsFollowers = disks.slow == before.slow && core.replicas.count > RaftLimits().groupsPerTurn
         for group in core.groups {
             guard let replica = core.replica(group) else { continue }
+            if skipsFollowers, group.isPartition, replica.raft.look().role != .leader { continue }
             adapt(replica)
             if replica.raft.role == .leader {
                 if replica.raft.defersToOthers, !replica.raft.isTransferring { handOver(replica) }
