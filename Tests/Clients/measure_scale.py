@@ -207,11 +207,12 @@ def main() -> None:
     parser.add_argument("--groups", type=int, default=0)
     parser.add_argument("--seconds", type=float, default=30, help="how long to measure at rest")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the nodes")
+    parser.add_argument("--directory", help="where the nodes keep their data; the temporary directory by default")
     options = parser.parse_args()
     steps = options.steps or STEPS
     if not set(steps) <= set(STEPS):
         parser.error(f"the steps are {', '.join(STEPS)}")
-    with tempfile.TemporaryDirectory() as directory:
+    with tempfile.TemporaryDirectory(dir=options.directory) as directory:
         cluster = Cluster(pathlib.Path(directory), config=dict(setting.split("=", 1) for setting in options.set))
         try:
             cluster.start()
