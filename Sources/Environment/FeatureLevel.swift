@@ -62,4 +62,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let offsetHistory = FeatureLevel(10)
     /// Every node opens segment files on demand, so its open file limit does not limit the partitions.
     public static let filesOnDemand = FeatureLevel(10)
+    /// Every node slows its Raft timeouts when many partitions are awake, so leaders may slow their heartbeats.
+    public static let stretchedTicks = FeatureLevel(10)
 }

@@ -75,7 +75,8 @@ final class Ticker {
         // A follower counts the leaderless partitions too: their leaders are awake, and send their heartbeats that much less often.
         let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], limit)
         let ticked =
-            take(from: .control, stretch: 1, atMost: .max) + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
+            take(from: .control, stretch: 1, atMost: .max)
+            + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
         for replica in ticked {
@@ -130,9 +131,4 @@ final class Ticker {
             core.markDirty(replica)
         }
     }
-}
-
-extension FeatureLevel {
-    /// Every node slows its Raft timeouts when many partitions are awake, so leaders may slow their heartbeats.
-    static let stretchedTicks = FeatureLevel.filesOnDemand
 }

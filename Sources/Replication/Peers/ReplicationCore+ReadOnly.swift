@@ -15,7 +15,9 @@ extension ReplicationCore {
         for group in groups {
             guard let replica = replicas[group] else { continue }
             let configuration = replica.peek { $0.configuration }
-            if last?.configuration != configuration { last = (configuration, isOrphaned(replica, presence), isOrphaned(replica, before)) }
+            if last?.configuration != configuration {
+                last = (configuration, presence.orphans(configuration), before.orphans(configuration))
+            }
             if last?.isOrphaned == true {
                 // Fail writes at once instead of after an election timeout.
                 if replica.raft.role == .leader { replica.raft.abdicate() } else { replica.raft.forgetLeader() }
@@ -27,21 +29,21 @@ extension ReplicationCore {
         }
     }
 
-    /// Whether the group cannot have a leader, not even one that is unreachable from this node.
-    private func isOrphaned(_ replica: Replica, _ presence: Presence) -> Bool {
-        let configuration = replica.peek { $0.configuration }
-        return presence.isOrphaned(configuration.voters.lazy.map(\.node))
-            || configuration.isJoint && presence.isOrphaned(configuration.outgoing.lazy.map(\.node))
-    }
-
     /// Decides whether this node serves a group read-only because it cannot have a leader.
     /// - Returns: the newest term that had a leader, or nil if this node does not serve the group.
     func readOnlyTerm(of replica: Replica) -> Term? {
-        guard replica.group.isPartition, isOrphaned(replica, presence), replica.raft.configuration.isVoter(voter),
+        guard replica.group.isPartition, presence.orphans(replica.peek { $0.configuration }), replica.raft.configuration.isVoter(voter),
             !replica.isBusyWithSnapshot,
             replica.raft.configuration.voters.lazy.map(\.node).filter(presence.isHere).min() == voter.node
         else { return nil }
         // Every entry was appended by a leader of its term, so that term had a leader.
         return max(replica.raft.last.term, leaders.lastTerm(of: replica.group) ?? .zero)
+    }
+}
+
+extension Presence {
+    /// Whether the group cannot have a leader, not even one that is unreachable from this node.
+    fileprivate func orphans(_ configuration: Configuration) -> Bool {
+        isOrphaned(configuration.voters.lazy.map(\.node)) || configuration.isJoint && isOrphaned(configuration.outgoing.lazy.map(\.node))
     }
 }
