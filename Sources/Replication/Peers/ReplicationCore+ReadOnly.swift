@@ -11,34 +11,39 @@ extension ReplicationCore {
         presence = nodes.presence(seenBy: voter.node)
         guard presence != before else { return }
         presenceVersion += 1
+        var last: (configuration: Configuration, isOrphaned: Bool, wasOrphaned: Bool)?
         for group in groups {
             guard let replica = replicas[group] else { continue }
-            if isOrphaned(replica, presence) {
+            let configuration = replica.peek { $0.configuration }
+            if last?.configuration != configuration {
+                last = (configuration, presence.orphans(configuration), before.orphans(configuration))
+            }
+            if last?.isOrphaned == true {
                 // Fail writes at once instead of after an election timeout.
                 if replica.raft.role == .leader { replica.raft.abdicate() } else { replica.raft.forgetLeader() }
                 markDirty(replica)
-            } else if replica.raft.leader == nil, isOrphaned(replica, before) {
+            } else if last?.wasOrphaned == true, replica.raft.leader == nil {
                 // Enough voters are back: elect a leader without waiting for an election timeout.
                 elect(replica)
             }
         }
     }
 
-    /// Whether the group cannot have a leader, not even one that is unreachable from this node.
-    private func isOrphaned(_ replica: Replica, _ presence: Presence) -> Bool {
-        let configuration = replica.raft.configuration
-        return presence.isOrphaned(configuration.voters.lazy.map(\.node))
-            || configuration.isJoint && presence.isOrphaned(configuration.outgoing.lazy.map(\.node))
-    }
-
     /// Decides whether this node serves a group read-only because it cannot have a leader.
     /// - Returns: the newest term that had a leader, or nil if this node does not serve the group.
     func readOnlyTerm(of replica: Replica) -> Term? {
-        guard replica.group.isPartition, replica.raft.configuration.isVoter(voter), !replica.isBusyWithSnapshot,
-            isOrphaned(replica, presence),
+        guard replica.group.isPartition, presence.orphans(replica.peek { $0.configuration }), replica.raft.configuration.isVoter(voter),
+            !replica.isBusyWithSnapshot,
             replica.raft.configuration.voters.lazy.map(\.node).filter(presence.isHere).min() == voter.node
         else { return nil }
         // Every entry was appended by a leader of its term, so that term had a leader.
         return max(replica.raft.last.term, leaders.lastTerm(of: replica.group) ?? .zero)
+    }
+}
+
+extension Presence {
+    /// Whether the group cannot have a leader, not even one that is unreachable from this node.
+    fileprivate func orphans(_ configuration: Configuration) -> Bool {
+        isOrphaned(configuration.voters.lazy.map(\.node)) || configuration.isJoint && isOrphaned(configuration.outgoing.lazy.map(\.node))
     }
 }
