@@ -56,10 +56,10 @@ extension ReplicationCore {
         announcements.strangers = []
         announcements.fresh = []
         guard !living.isEmpty else { return }
-        // With many groups, each round repeats only a share of the announcements.
-        let shares = UInt64(replicas.count / max(1, limits.raft.groupsPerTurn) / 4 * 2 + 1)
+        // With many groups, each round repeats only a share of the partitions' announcements. A lost one is repeated within seven rounds.
+        let shares = UInt64(min(7, replicas.count / max(1, limits.raft.groupsPerTurn) / 4 * 2 + 1))
         let share = announcements.roundCount % shares
-        let repeated = !strangers.isEmpty ? groups : isRound ? groups.filter { $0.rawValue % shares == share } : []
+        let repeated = !strangers.isEmpty ? groups : isRound ? groups.filter { !$0.isPartition || $0.rawValue % shares == share } : []
         let led = fresh.union(repeated.filter(isLed)).sorted()
         for node in living {
             let isTold = isRound || strangers.contains(node)
