@@ -3,6 +3,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import RecordLog
+import Replication
 
 /// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
 ///
@@ -47,8 +48,17 @@ struct ReplicaReader {
             }
             readFromFile(request, mayRepeat: true, done)
         } catch {
-            done(.failure(error))
+            reject(request, error, done)
         }
+    }
+
+    /// A leader that was deposed during a pause takes the offsets of its successor for out of range, and the consumer would then reset its
+    /// position. A leader epoch in the request exposes such a leader. Without one, the leader first confirms that it still leads.
+    private func reject(_ request: ReadRequest, _ error: StorageError, _ done: @escaping Completion) {
+        guard case .offsetOutOfRange(_, let end) = error, request.offset > end, request.currentLeaderEpoch == nil else {
+            return done(.failure(error))
+        }
+        partition.replica.confirmLeadership { confirmed in done(.failure(confirmed ? error : .notLeader(leader: nil))) }
     }
 
     /// See ``StorageEngine/wait(forDataAt:in:mayFollow:committedOnly:notify:)``.
