@@ -159,6 +159,16 @@ extension FetchResponse {
         #expect(response.codes == [.none] && response.haveRecords == [true])
     }
 
+    /// Its successor may have written that offset, and the fetch has no leader epoch that would show it.
+    @Test func aLeaderThatMayBeDeposedDoesNotCallALaterOffsetOutOfRange() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, _) = try nodes.roles()
+        let consumer = try nodes.connect(to: leader)
+        #expect(try consumer.send(fetch("wide", from: 2), version: 12).codes == [.offsetOutOfRange])
+        nodes.cluster.isolated = [leader]
+        #expect(try consumer.send(fetch("wide", from: 2), version: 12).codes == [.notLeaderOrFollower])
+    }
+
     /// A client that stops at the end of each partition would otherwise miss records that were committed before it connected.
     @Test func aFollowerThatIsBehindDoesNotReportItsEndBesideTheRecordsOfAnotherPartition() throws {
         let nodes = try SingleAddressCluster()
