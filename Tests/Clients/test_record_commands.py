@@ -291,12 +291,13 @@ def test_lines_give_the_same_records_however_they_were_saved(shell: Shell) -> No
     assert shell.pairs(topic) == [("ké".encode(), "v😀".encode()), (b"k2", b"")] * 5 + [(None, b"\xff\xfe\r")]
 
 
-def test_a_separator_that_no_line_has_sends_nothing(shell: Shell) -> None:
+def test_lines_without_the_separator_are_sent_without_keys_and_counted(shell: Shell) -> None:
     topic = shell.topic()
-    assert "no line has the key separator ';'" in shell.failure("produce", topic, "-K", ";", data=b"a:1\nb:2\n")
+    done = shell.run("produce", topic, "-K", ";", data=b"a:1\n")
+    assert done.returncode == 0 and b"no key separator in 1 of 1 lines" in done.stderr
     done = shell.run("produce", topic, "-K:", data=b"plain\nb:2\n")
     assert done.returncode == 0 and b"1 of 2 lines" in done.stderr
-    assert shell.pairs(topic) == [(None, b"plain"), (b"b", b"2")]
+    assert shell.pairs(topic) == [(None, b"a:1"), (None, b"plain"), (b"b", b"2")]
 
 
 def test_tombstones_files_and_delimiters(shell: Shell, tmp_path: pathlib.Path) -> None:

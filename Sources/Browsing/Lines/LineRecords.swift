@@ -1,24 +1,12 @@
 package import KafkaClient
 package import NIOCore
 
-/// Turns lines into records. With a key separator, it holds the lines back until one has it, so that a wrong separator sends nothing.
+/// Turns lines into records, and counts those that lack the key separator.
 package struct LineRecords {
-    /// No line has the key separator.
-    package struct MissingSeparator: Error {
-        package var lineCount: Int
-        /// The start of the first line.
-        package var firstLine: String
-    }
-
-    /// The command fails if the input has no separator within so many bytes.
-    private static let heldBytesMax = 4 << 20
-
     private let common: ProducerRecord
     private let separator: [UInt8]?
     private let linesAreKeys: Bool
     private let emptyIsNull: Bool
-    private var held: [ProducerRecord] = []
-    private var heldBytes = 0
     private var lineCount = 0
     private var keylessCount = 0
     private var firstKeylessLine: Int?
@@ -33,10 +21,8 @@ package struct LineRecords {
         self.emptyIsNull = emptyIsNull
     }
 
-    package var isHoldingBack: Bool { !held.isEmpty }
-
-    /// Returns the records that may be sent now.
-    package mutating func take(_ lines: [ByteBuffer]) throws -> [ProducerRecord] {
+    package mutating func take(_ lines: [ByteBuffer]) -> [ProducerRecord] {
+        var records: [ProducerRecord] = []
         for line in lines {
             lineCount += 1
             var record = common
@@ -50,29 +36,14 @@ package struct LineRecords {
             }
             if emptyIsNull, record.key?.readableBytes == 0 { record.key = nil }
             if emptyIsNull, record.value?.readableBytes == 0 { record.value = nil }
-            held.append(record)
+            records.append(record)
         }
-        guard keylessCount == lineCount else {
-            defer { held = [] }
-            return held
-        }
-        heldBytes += lines.reduce(0) { $0 + $1.readableBytes + 1 }
-        if heldBytes > Self.heldBytesMax { throw missingSeparator }
-        return []
+        return records
     }
 
-    /// Call it at the end of the input.
-    ///
-    /// - Returns: a note about lines without a separator, if there were any.
-    /// - Throws: if no line had the separator.
-    package func finish() throws -> String? {
-        if isHoldingBack { throw missingSeparator }
-        return firstKeylessLine.map { "no key separator in \(keylessCount) of \(lineCount) lines, first in line \($0): sent without a key" }
-    }
-
-    private var missingSeparator: MissingSeparator {
-        let first = held.first?.value.map { String(decoding: $0.readableBytesView.prefix(80), as: UTF8.self) } ?? ""
-        return MissingSeparator(lineCount: lineCount, firstLine: first)
+    /// A note about the lines without a separator, if there were any.
+    package var keylessNote: String? {
+        firstKeylessLine.map { "no key separator in \(keylessCount) of \(lineCount) lines, first in line \($0): sent without a key" }
     }
 
     private mutating func split(_ line: ByteBuffer, at separator: [UInt8]) -> (key: ByteBuffer?, value: ByteBuffer) {

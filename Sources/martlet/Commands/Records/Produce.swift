@@ -54,8 +54,8 @@ struct Produce: AsyncParsableCommand {
     @Option(
         name: [.customShort("K", allowingJoined: true), .long],
         help: ArgumentHelp(
-            "The separator between key and value. A line is split at its first occurrence, and a line without it has no key. "
-                + "Nothing is sent until a line has it.", valueName: "separator"))
+            "The separator between key and value. A line is split at its first occurrence, and a line without it has no key.",
+            valueName: "separator"))
     var keySeparator: String?
 
     @Flag(name: [.customShort("Z"), .long], help: "Send empty keys and values as null. A null value is a tombstone.")
@@ -124,10 +124,6 @@ struct Produce: AsyncParsableCommand {
             do {
                 if let target { try await sender.prepare(target, partition: partition) }
                 if input == .json { try await sendJSON(common, sender) } else { try await sendValues(common, sender) }
-            } catch let missing as LineRecords.MissingSeparator {
-                throw KafkaClientError.invalid(
-                    "no line has the key separator '\((keySeparator ?? "").plain())', so nothing was sent; "
-                        + "the first of \(missing.lineCount) is '\(missing.firstLine.plain())'")
             } catch {
                 for line in sender.summary(includingEmpty: false) { Console.note("\(line) before the error") }
                 throw error
@@ -172,19 +168,13 @@ struct Produce: AsyncParsableCommand {
         let separator = keySeparator.map { EscapedBytes.read($0.utf8) }
         var maker = LineRecords(common, keySeparator: separator, linesAreKeys: tombstone, emptyIsNull: emptyAsNull)
         if !files.isEmpty {
-            for file in files { try await sender.send(try maker.take([try InputStreamFile.contents(of: file)]), to: common.topic) }
+            for file in files { try await sender.send(maker.take([try InputStreamFile.contents(of: file)]), to: common.topic) }
         } else if !values.isEmpty {
-            try await sender.send(try maker.take(values.map { ByteBuffer(string: $0) }), to: common.topic)
+            try await sender.send(maker.take(values.map { ByteBuffer(string: $0) }), to: common.topic)
         } else {
-            var hasWarned = false
-            try await forEachChunkOfLines { lines in
-                try await sender.send(try maker.take(lines), to: common.topic)
-                guard maker.isHoldingBack, !hasWarned, InputStreamFile.standardInput.isIdle else { return }
-                Console.note("no line has had the key separator yet: the lines are held back until one has it")
-                hasWarned = true
-            }
+            try await forEachChunkOfLines { lines in try await sender.send(maker.take(lines), to: common.topic) }
         }
-        if let note = try maker.finish() { Console.note(note) }
+        if let note = maker.keylessNote { Console.note(note) }
     }
 
     private func sendJSON(_ common: ProducerRecord, _ sender: RecordSender) async throws {

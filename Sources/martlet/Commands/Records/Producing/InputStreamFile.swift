@@ -42,12 +42,6 @@ struct InputStreamFile {
         }
     }
 
-    /// Whether neither bytes nor the end of the input arrive within a second.
-    var isIdle: Bool {
-        var request = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-        return poll(&request, 1, 1000) == 0
-    }
-
     private static func failure(_ name: String) -> KafkaClientError {
         let reason = String(cString: strerror(errno))
         return .invalid("cannot read \(name): \(reason)")
