@@ -281,8 +281,8 @@ extension LimitKeys {
         Bytes of entries in one append message. A larger entry is sent alone.
         """,
         "limits.raft.commit-notice-interval-ms": """
-        The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a \
-        busy node gets records up to this much later. Producers never wait for it.
+        The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of \
+        a busy node gets records up to this much later. Producers never wait for it.
         """,
         "limits.raft.groups-per-turn": """
         Partitions that a core works on in one turn, so that a burst does not delay its clients. The others wait for the next \
