@@ -1,4 +1,3 @@
-import Foundation
 package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -77,9 +76,14 @@ package actor RecordAges {
     private static let readBit: Int32 = 1 << 3
 
     private let budget: Budget
+    private let wallTime: @Sendable () -> Int64
     private var times: [Probe: Int64] = [:]
 
-    package init(_ budget: Budget) { self.budget = budget }
+    /// - Parameter wallTime: returns the milliseconds since the epoch.
+    package init(_ budget: Budget, wallTime: @escaping @Sendable () -> Int64) {
+        self.budget = budget
+        self.wallTime = wallTime
+    }
 
     /// - Parameter groups: the backlogs of each group. The groups share the budget evenly, and each begins with its largest backlog.
     package func measure(_ groups: [[Backlog]], _ client: KafkaClient) async -> Measurement {
@@ -111,7 +115,7 @@ package actor RecordAges {
             measurement.failure = error
         }
         // A producer's clock may be ahead.
-        let now = Int64(Date().timeIntervalSince1970 * 1000)
+        let now = wallTime()
         measurement.ages = found.compactMapValues { $0 < 0 ? nil : max(0, now - $0) }
         return measurement
     }

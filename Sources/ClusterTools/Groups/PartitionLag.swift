@@ -1,4 +1,5 @@
 package import Browsing
+import Foundation
 package import KafkaClient
 
 /// A consumer group's lag in one partition.
@@ -98,4 +99,9 @@ package struct GroupLag {
         for index in partitions.indices { partitions[index].ageMs = partitions[index].backlog.flatMap(ages.age) }
         if let (age, isPartial) = ages.oldest(of: backlogs) { (ageMs, ageIsPartial) = (age, isPartial ? true : nil) }
     }
+}
+
+extension RecordAges {
+    /// Measures against this machine's clock.
+    package init(_ budget: Budget) { self.init(budget) { Int64(Date().timeIntervalSince1970 * 1000) } }
 }

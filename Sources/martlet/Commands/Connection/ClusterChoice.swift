@@ -12,7 +12,8 @@ import Synchronization
 struct ClusterChoice: Hashable, Sendable {
     static let mechanism = LoginMechanism.scram(.sha512)
 
-    /// A command asks more than once, but a pipe such as `--command-config <(...)` can be read only once, and the current profile can change.
+    /// A command asks more than once, but a pipe such as `--command-config <(...)` can be read only once, and the current profile can
+    /// change.
     private static let decided = Mutex<[ClusterChoice: ClusterTarget]>([:])
 
     var bootstrap: String?

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Browsing
+import ClusterTools
 import KafkaClient
 
 struct ListGroups: AsyncParsableCommand {
