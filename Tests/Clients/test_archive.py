@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import shutil
 import time
 import urllib.request
@@ -123,7 +124,8 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     cluster.nodes[1].martlet("groups", "import", "-", "--execute", password=lines)
     committed = {group: cluster.nodes[2].martlet("groups", "export", group) for group, _ in wanted}
     for group, name in (("readers", "groups/readers.json"), ("höhere/Gruppe", "groups/h~C3~B6here~2FGruppe.json")):
-        until(lambda: read_object(seaweed.endpoint, "records", f"test/{name}") == committed[group], f"{name} has not what {group} has committed")
+        exported = re.sub(r'"cluster":"[^"]+",', "", committed[group])
+        until(lambda: read_object(seaweed.endpoint, "records", f"test/{name}") == exported, f"{name} has not what {group} has committed")
     for load in loads:
         wait_until_archived(cluster.nodes, load.topic)
     for node in cluster.nodes:

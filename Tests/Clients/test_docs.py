@@ -37,7 +37,9 @@ def test_the_command_reference_lists_the_options_that_help_prints() -> None:
         section = sections[f"martlet {command}"]
         if "(#connection-options)" in section:
             section += sections["Connection options"]
-        printed = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", run(binary(), *command.split(), "--help").partition("OPTIONS:")[2], re.MULTILINE))
+        options = run(binary(), *command.split(), "--help").partition("OPTIONS:")[2]
+        printed = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", options, re.MULTILINE))
+        printed |= set(re.findall(r"/(--no-[\w-]+)", options))
         assert len(printed) > 5
         assert set(re.findall(r"^\| `(?:-\w, )?(--[\w-]+)", section, re.MULTILINE)) == printed - {"--help", "--version"}
 
