@@ -15,11 +15,5 @@ struct KeyValue: Hashable, ExpressibleByArgument {
     }
 
     /// As a change of a topic's or a node's setting. A duration or size with a unit becomes a plain number.
-    func change() throws -> ConfigChange {
-        do throws(ConfigurationError) {
-            return ConfigChange(key: key, value: try ValueWithUnit.plain(value, of: key))
-        } catch {
-            throw ValidationError("\(error)")
-        }
-    }
+    func change() throws(ConfigurationError) -> ConfigChange { ConfigChange(key: key, value: try ValueWithUnit.plain(value, of: key)) }
 }
