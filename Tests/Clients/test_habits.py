@@ -56,7 +56,7 @@ def test_short_flags_singular_names_and_units(shell: Shell, node: Node) -> None:
 
 @pytest.mark.parametrize("setting", ["retention.ms=1M", "retention.ms=1GiB", "retention.ms=0.5ms", "retention.ms=99999999999999w", "retention.bytes=1G"])
 def test_an_unclear_value_is_rejected(shell: Shell, node: Node, setting: str) -> None:
-    assert f"{setting} is not valid" in shell.error("topics", "alter", "orders", "-c", setting, "-b", node.address, status=64)
+    assert f"{setting} is not valid" in shell.error("topics", "alter", "orders", "-c", setting, "-b", node.address, status=1)
 
 
 @pytest.mark.parametrize(

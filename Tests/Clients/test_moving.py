@@ -175,7 +175,8 @@ def test_shifted_offsets_are_translated_after_a_resumed_run_and_in_a_rollback(cl
 
 def test_offsets_of_a_transactional_and_compacted_topic_are_translated(clusters: Clusters) -> None:
     (old, new), topic = clusters, create(clusters)
-    martlet(old, "topics", "alter", topic, *"--config cleanup.policy=compact --config segment.ms=100 --config min.cleanable.dirty.ratio=0".split())
+    # A segment's age goes by timestamps, and only the markers have current ones. Transactions follow each other within milliseconds.
+    martlet(old, "topics", "alter", topic, *"--config cleanup.policy=compact --config segment.ms=1 --config min.cleanable.dirty.ratio=0".split())
     producer = Producer({"bootstrap.servers": old.address, "transactional.id": topic})
     producer.init_transactions(DEADLINE)
     for numbers, end in ((range(30), "commit"), (range(30, 60), "abort"), (range(9, 15), "commit"), (range(60, 66), "abort")):

@@ -247,8 +247,9 @@ def test_a_closed_pipe_commits_nothing_and_the_group_is_left(shell: Shell) -> No
     assert shell.values(topic, "-g", group) == ["0", "1"]
 
 
-def test_a_batch_above_the_limit_of_the_library_is_read(shell: Shell) -> None:
-    topic, size = shell.topic(), 129 << 20
+def test_the_largest_batch_that_a_node_accepts_is_read_and_a_larger_one_names_the_limit(shell: Shell) -> None:
+    topic, size = shell.topic(), (128 << 20) - 100
+    assert "128 MiB after decompression" in shell.failure("produce", topic, "-z", "zstd", "--file", "-", data=bytes(size + 100))
     shell.out("produce", topic, "-z", "zstd", "--file", "-", data=bytes(size))
     assert shell.values(topic, "-f", "%V") == [str(size)]
 

@@ -33,6 +33,16 @@ package final class BatchWriter {
         }
     }
 
+    private static func tooLarge(_ bytes: Int, uncompressed: Int, for place: TopicPartition) -> KafkaClientError {
+        let limit = TopicRecordPolicy().decompressedBytesMax
+        let detail =
+            uncompressed > max(bytes, limit)
+            ? "its batch has \(bytes) bytes, and \(uncompressed) after decompression. The limits are the topic's max.message.bytes "
+                + "and, in Martlet, \(limit >> 20) MiB after decompression"
+            : "its batch has \(bytes) bytes, more than the topic's max.message.bytes"
+        return .refused(.messageTooLarge, about: "a record for \(place)", detail: detail)
+    }
+
     /// Writes as many of the first records as fit in a batch, and at least one. The writer must not be used after an error.
     ///
     /// - Parameter time: the timestamp for records that have none, in milliseconds since the epoch.
@@ -60,9 +70,7 @@ package final class BatchWriter {
                 } else if builder.recordCount > 1 {
                     reducedSizes[place.topic] = min(bytesMax, builder.uncompressedByteCount) / 2
                 } else {
-                    throw KafkaClientError.refused(
-                        .messageTooLarge, about: "a record for \(place)",
-                        detail: "its batch has \(batch.readableBytes) bytes, more than the topic's max.message.bytes")
+                    throw Self.tooLarge(batch.readableBytes, uncompressed: builder.uncompressedByteCount, for: place)
                 }
             }
         }
