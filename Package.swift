@@ -94,7 +94,7 @@ let package = Package(
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
-        module("Journal", ["Environment", "Raft", "CChecksums", bytes]),
+        module("Journal", ["Environment", "Raft", "CChecksums", bytes, algorithms]),
         module("RecordLog", ["Environment", "KafkaProtocol", "KafkaRecords", "CChecksums", bytes, algorithms]),
         module("Replication", ["Environment", "Raft", "Journal", bytes, deque]),
         module("PeerProtocol", ["Environment", "KafkaProtocol", "Raft", "Replication", bytes]),

@@ -329,6 +329,19 @@ import Testing
         #expect(found.entries == (3...5).map { Self.entry($0, 4) })
     }
 
+    @Test func aFewEntriesInEachOfVeryManyGroupsNeedNoCheckpoint() throws {
+        var limits = JournalLimits()
+        limits.uncheckpointedEntriesMax = 10_000
+        let opened = try Self.open(SimulatedDisk(seed: 22), limits: limits)
+        let groups = (1...12_000 as ClosedRange<UInt64>).map { RaftGroupID($0) }
+        // The 2,000 further groups raise the limit to 30,000.
+        for index in 1...3 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { for group in groups { $0.append(group, [Self.entry(index, 1)]) } })
+            opened.lane.drain()
+            #expect(opened.client.takeWanted() == (index < 3 ? [] : [Array(groups[..<256])]))
+        }
+    }
+
     @Test func groupsWithMostEntriesAreNamedForACheckpointWhenThereAreTooMany() throws {
         var limits = JournalLimits()
         limits.uncheckpointedEntriesMax = 100

@@ -8,7 +8,7 @@ public struct JournalLimits: Sendable {
     /// checkpointed.
     public var uncheckpointedBytesMax: Int64 = 128 << 20
     /// Entries not yet covered by a checkpoint. At the limit the Raft groups with the most are checkpointed. Small entries, such as offset
-    /// commits, each add about 1 µs to a restart regardless of their size.
+    /// commits, each add about 1 µs to a restart regardless of their size. Each Raft group after the first 10,000 raises the limit by 10.
     public var uncheckpointedEntriesMax = 300_000
     /// Bytes written per sync. The rest waits for the next sync; control entries go first.
     public var syncBytesMax = 8 << 20

@@ -27,6 +27,11 @@ struct GroupPlaces: Sendable {
         return Int(truncatingIfNeeded: last.last.rawValue &- first.first.rawValue &+ 1)
     }
 
+    /// Whether the segment holds the group's oldest live entry, its hard state or its mark.
+    func hasOldestRecord(in segment: UInt64) -> Bool {
+        hardState?.segment == segment || released?.segment == segment || entries.first?.segment == segment
+    }
+
     var releasedIndex: LogIndex { released?.position.index ?? .zero }
 
     /// The last index that is stored or was released.

@@ -1,9 +1,16 @@
+import Algorithms
 import Environment
 import Raft
 
 extension JournalLimits {
     /// The size above which the journal works to shrink. Recovery reads all of it, so it should not stay near its hard limit.
     var totalBytesWanted: Int64 { min(totalBytesMax, uncheckpointedBytesMax.multipliedReportingOverflow(by: 2).partialValue) }
+
+    /// Each election adds an entry to a group. With very many groups, failovers alone would reach the limit, and start tens of thousands of
+    /// checkpoints that each free next to nothing.
+    func entriesMax(groups: Int) -> Int {
+        uncheckpointedEntriesMax + min(Int.max - uncheckpointedEntriesMax, 10 * max(0, groups - 10_000))
+    }
 }
 
 extension JournalIndex {
@@ -54,19 +61,20 @@ extension JournalIndex {
 
     /// The groups with the most entries, if there are too many entries. A small entry costs as much to replay as a large one.
     private func largest(limits: JournalLimits) -> [RaftGroupID] {
-        guard uncheckpointedEntries > limits.uncheckpointedEntriesMax else { return [] }
-        let excess = uncheckpointedEntries - limits.uncheckpointedEntriesMax / 4 * 3
+        let entriesMax = limits.entriesMax(groups: groupCount)
+        guard uncheckpointedEntries > entriesMax else { return [] }
+        let excess = uncheckpointedEntries - entriesMax / 4 * 3
+        var sizes: [(entries: Int, group: RaftGroupID)] = []
+        for case let places? in places where !places.entries.isEmpty { sizes.append((places.entryCount, places.group)) }
         // Even 256 smaller groups would not cover the excess. They are used only if all groups are that small.
         let least = max(1, excess / 256)
-        var candidates = places.compactMap { $0 }.filter { $0.entryCount >= least }
-        if candidates.isEmpty { candidates = places.compactMap { $0 }.filter { $0.entryCount > 0 } }
-        candidates.sort { ($1.entryCount, $0.group) < ($0.entryCount, $1.group) }
+        let large = sizes.filter { $0.entries >= least }
         var found = 0
         var result: [RaftGroupID] = []
-        for places in candidates {
-            if found >= excess || result.count == 256 { break }
-            result.append(places.group)
-            found += places.entryCount
+        for size in (large.isEmpty ? sizes : large).min(count: 256, sortedBy: { ($1.entries, $0.group) < ($0.entries, $1.group) }) {
+            if found >= excess { break }
+            result.append(size.group)
+            found += size.entries
         }
         return result
     }

@@ -20,6 +20,8 @@ struct JournalIndex: Sendable {
 
     init() {}
 
+    var groupCount: Int { slotOf.count }
+
     // MARK: Segments
 
     /// Bytes of all flushes in all segments.
@@ -28,6 +30,7 @@ struct JournalIndex: Sendable {
     /// Adds a new newest segment.
     mutating func begin(segment: UInt64) {
         invariant(segments.last.map { $0.number + 1 == segment } ?? true, "journal segments must be numbered without gaps")
+        if let full = segments.last { segments[segments.count - 1].slots = inGroupOrder(full.slots) }
         segments.append(SegmentUse(number: segment))
     }
 
@@ -172,20 +175,24 @@ struct JournalIndex: Sendable {
         segments[Int(segment - segments[0].number)].died(length)
     }
 
-    /// The groups whose oldest live entry, hard state or mark is in `segment`, sorted by id.
+    /// The groups whose oldest live entry, hard state or mark is in `segment`, sorted by id. Callers often need only the first few of very
+    /// many groups, so the sequence is lazy.
     func living(in segment: SegmentUse) -> some Sequence<GroupPlaces> {
         let number = segment.number
+        let slots = segment.liveRecords == 0 ? [] : number == segments.last?.number ? inGroupOrder(segment.slots) : segment.slots
+        return slots.lazy.filter { [places] in places[$0]?.hasOldestRecord(in: number) ?? false }.compactMap { [places] in places[$0] }
+    }
+
+    /// The distinct slots that are in use, sorted by their groups. A slot that is reused later has no records in older segments, so the order
+    /// stays valid for them.
+    private func inGroupOrder(_ slots: [Int]) -> [Int] {
+        var isSeen = [Bool](repeating: false, count: places.count)
         var found: [(group: RaftGroupID, slot: Int)] = []
-        var isSeen = [Bool](repeating: false, count: segment.liveRecords > 0 ? places.count : 0)
-        for slot in segment.slots where segment.liveRecords > 0 && !isSeen[slot] {
+        for slot in slots where !isSeen[slot] {
             isSeen[slot] = true
-            guard let places = places[slot] else { continue }
-            let lives =
-                places.hardState?.segment == number || places.released?.segment == number || places.entries.first?.segment == number
-            if lives { found.append((places.group, slot)) }
+            if let group = places[slot]?.group { found.append((group, slot)) }
         }
-        // Callers often need only the first few of very many groups.
-        return found.sorted { $0.group < $1.group }.lazy.compactMap { [places] in places[$0.slot] }
+        return found.sorted { $0.group < $1.group }.map(\.slot)
     }
 }
 

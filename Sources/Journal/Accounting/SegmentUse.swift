@@ -6,7 +6,8 @@ struct SegmentUse: Sendable {
     /// The segment can be removed when this is 0 and all older segments are gone.
     private(set) var liveRecords = 0
     private(set) var liveBytes: Int64 = 0
-    /// The slots of the groups that have had live records here. May contain stale slots and duplicates.
+    /// The slots of the groups that have had live records here. May contain stale slots. While this is the newest
+    /// segment, it may also contain duplicates; afterwards it is sorted by group.
     var slots: [Int] = []
 
     init(number: UInt64) { self.number = number }
