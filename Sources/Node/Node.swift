@@ -113,6 +113,7 @@ package final class Node: Sendable {
         if let objection = metadataCheckpoint?.image.objection(to: configuration.id, knowing: configuration.features) {
             throw .featureLevel(objection)
         }
+        if let image = metadataCheckpoint?.image { gateway.metadata.publish(image) }
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         do throws(JournalError) {
             let opened = try Journal.open(
@@ -126,7 +127,7 @@ package final class Node: Sendable {
         }
     }
 
-    /// Creates a core and opens its partitions. Call it once for each core, on that core.
+    /// Creates a core and opens its partitions. Call it once for each core, on that core. The calls may run concurrently.
     package func makeCore(_ index: Int) throws(StartError) -> NodeCore {
         let core = try NodeCore(index, of: self)
         progress.withLock { $0.coresOpened += 1 }

@@ -18,6 +18,7 @@ final class Core: Sendable {
 
     private struct Confined {
         var body: (any CoreBody)?
+        var isStarted = false
         /// The timer that runs the next turn unless the core is woken earlier. `deadline` is when it fires.
         var timer: Scheduled<Void>?
         var deadline = Instant.distantFuture
@@ -37,6 +38,11 @@ final class Core: Sendable {
     func bind(_ body: any CoreBody) {
         invariant(confined.value.body == nil, "a core's body must be set only once")
         confined.value.body = body
+    }
+
+    /// Schedules the first turn. Earlier wake-ups have no effect.
+    func start() {
+        confined.value.isStarted = true
         wake()
     }
 
@@ -80,7 +86,7 @@ final class Core: Sendable {
         reads.store(0, ordering: .relaxed)
         // Clear the flag before the body runs, so that any later wake-up causes another turn.
         isWoken.store(false, ordering: .sequentiallyConsistent)
-        guard !isStopped.load(ordering: .acquiring), let body = confined.value.body else { return }
+        guard !isStopped.load(ordering: .acquiring), confined.value.isStarted, let body = confined.value.body else { return }
         let now = clock.now
         let next = body.turn(at: now)
         confined.value.wasLastTurnLong = isWoken.load(ordering: .acquiring) && clock.now >= now + Self.longTurn

@@ -21,11 +21,11 @@ package final class EventLoopCores: CoreHost {
 
     package var coreCount: Int { cores.count }
 
-    /// Creates each core's body on its loop, and schedules its first turn. Returns when all exist. Call it once, and not from a loop.
+    /// Creates the cores' bodies at the same time, each on its loop. No turn runs before all exist. Call it once, and not from a loop.
     package func start(_ makeBody: @escaping @Sendable (_ core: Int) throws -> any CoreBody) async throws {
-        for core in cores {
-            try await core.loop.submit { core.bind(try makeBody(core.index)) }.get()
-        }
+        let creations = cores.map { core in core.loop.submit { core.bind(try makeBody(core.index)) } }
+        for result in try await EventLoopFuture.whenAllComplete(creations, on: group.any()).get() { try result.get() }
+        for core in cores { try await core.loop.submit { core.start() }.get() }
     }
 
     package func wake(core: Int) { cores[core].wake() }

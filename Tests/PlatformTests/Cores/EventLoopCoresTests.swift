@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 import NIOCore
 import Platform
 import Synchronization
@@ -39,6 +40,28 @@ import Testing
         #expect(try await eventually { counter.turns.load(ordering: .relaxed) == 2 })
         try await cores.loop(of: 0).submit {}.get()
         #expect(counter.turns.load(ordering: .relaxed) == 2)
+        try await cores.shutdown()
+    }
+
+    @Test func bodiesAreCreatedConcurrentlyAndGetNoTurnBeforeAllExist() async throws {
+        let cores = EventLoopCores(count: 2)
+        let counters = [Counter(), Counter()]
+        let isSecondBegun = Atomic<Bool>(false)
+        try await cores.start { core in
+            if core == 1 {
+                isSecondBegun.store(true, ordering: .sequentiallyConsistent)
+                cores.wake(core: 1)
+            } else {
+                let deadline = ContinuousClock.now + .seconds(5)
+                while !isSecondBegun.load(ordering: .sequentiallyConsistent), ContinuousClock.now < deadline { usleep(1000) }
+                usleep(50_000)
+                let (isBegun, turns) = (isSecondBegun.load(ordering: .relaxed), counters[1].turns.load(ordering: .relaxed))
+                counters[0].posted.store(isBegun && turns == 0 ? 1 : -1, ordering: .sequentiallyConsistent)
+            }
+            return counters[core]
+        }
+        #expect(try await eventually { counters.allSatisfy { $0.turns.load(ordering: .relaxed) > 0 } })
+        #expect(counters[0].posted.load(ordering: .relaxed) == 1)
         try await cores.shutdown()
     }
 
