@@ -81,11 +81,11 @@ package struct MetadataImage: Sendable {
     /// The Raft groups whose replicas a node must keep. That includes partitions that are being reassigned away from it: if the
     /// reassignment were cancelled after the node had deleted one, the node would be a voter that has forgotten its acknowledgements and
     /// its votes.
-    package func groupsKept(by node: NodeID) -> Set<RaftGroupID> {
-        var kept = Set(coordinators.filter { $0.replicas.contains(node) }.flatMap(\.groups))
+    package func groupsKept(by node: NodeID) -> [RaftGroupID] {
+        var kept = coordinators.filter { $0.replicas.contains(node) }.flatMap(\.groups)
         for topic in topics.values {
             for partition in topic.partitions where partition.replicas.contains(node) || moves[partition.group]?.contains(node) ?? false {
-                kept.insert(partition.group)
+                kept.append(partition.group)
             }
         }
         return kept

@@ -81,7 +81,7 @@ package final class NodeCore: CoreBody {
             // Background work comes last, so that it does not delay the responses.
             leftovers,
             LogRetention(context, features: features, at: now),
-            LogCompactor(context, at: now),
+            LogCompactor(context, features: features, at: now),
             selfRepair,
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
             isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,

@@ -81,10 +81,10 @@ public final class Replica {
     /// The last applied entry, and the configuration at that entry.
     public var appliedMark: SnapshotMark? { raft.mark(at: raft.applied) }
     public var hasCheckpoint: Bool { checkpointed.index > .zero }
-    public var configuration: Configuration { raft.configuration }
+    public var configuration: Configuration { peek { $0.configuration } }
     /// The cluster's feature level, as far as this node knows. It selects the version of records and images (``FormatVersions``).
     public var featureLevel: FeatureLevel { core.featureLevel }
-    public var members: [ReplicaStatus] { raft.replicas }
+    public var members: [ReplicaStatus] { peek { $0.replicas } }
     /// The other voters that are in sync and have healthy disks. Empty unless this replica is the leader.
     public var membersInSync: [ReplicaStatus] {
         raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && !core.slowDisks.slow.contains($0.id.node) }
@@ -100,7 +100,7 @@ public final class Replica {
     /// Whether the replica is so far behind that it is fetching a snapshot.
     public var isFetchingSnapshot: Bool { fetch != nil }
     /// The last entry of the log, committed or not.
-    public var last: LogIndex { raft.last.index }
+    public var last: LogIndex { peek { $0.last.index } }
     /// An entry that is still in memory.
     public func entry(at index: LogIndex) -> LogEntry? { raft.entry(at: index) }
 

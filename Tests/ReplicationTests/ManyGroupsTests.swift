@@ -77,6 +77,41 @@ import Testing
         #expect(run(living, turns: 50) >= 2 * groups.count)
     }
 
+    @Test func leadershipsAreRepeatedOnlyToANodeWithoutReplicas() throws {
+        var limits = Limits()
+        limits.raft.groupsPerTurn = 4
+        let nodes = try cluster(3, limits)
+        let core = try #require(nodes[0].core)
+        // Seven rounds of three seconds cover all shares.
+        run(nodes, turns: 2500)
+        #expect(core.announcements.unreached.isEmpty)
+
+        let fourth = NodeID(4)
+        _ = core.nodes.heard(fourth, at: nodes[0].world.now)
+        core.peerCame(fourth)
+        run(nodes, turns: 10)
+        var repeated: Set<RaftGroupID> = []
+        for _ in 0..<2500 {
+            nodes[0].turn()
+            for (to, frame) in nodes[0].world.takeSent() {
+                for case .leaders(let notes) in frame.notes {
+                    #expect(to == fourth)
+                    repeated.formUnion(notes.map(\.group).filter(\.isPartition))
+                }
+            }
+        }
+        #expect(repeated.sorted() == groups)
+    }
+
+    @Test func aReportCountsEveryGroupOnceAcrossItsSlices() throws {
+        let core = try #require(try cluster(3, Limits())[0].core)
+        var report = ReplicationReport(countersOf: core)
+        for slice in [groups[..<7], groups[7...], [RaftGroupID(9999)]] { report.count(slice, of: core) }
+        let counts = try #require(report.counts[.partition])
+        #expect(counts.led == 40 && counts.electionsWon == 40)
+        #expect(counts.followed + counts.leaderless + counts.underReplicated == 0)
+    }
+
     @Test(arguments: [false, true])
     func checkpointsWaitForTheirTurnUntilTheDeadline(hasDeadline: Bool) throws {
         var limits = Limits()

@@ -21,10 +21,9 @@ final class MovedReplicaRemover {
         guard leftovers.hasSearched else { return true }
         let id = context.nodeID
         let isHasty = context.node.configuration.mutant == .replicaDeletedDuringReassignment
-        let kept = isHasty ? Set(image.groups(on: id)) : image.groupsKept(by: id)
         var removed: [RaftGroupID] = []
         var suspects: [MemberReport] = []
-        let surplus = context.replication.groups.filter { $0 != .metadata && !kept.contains($0) }
+        let surplus = surplus(keeping: isHasty ? image.groups(on: id) : image.groupsKept(by: id))
         for group in surplus {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
@@ -46,6 +45,15 @@ final class MovedReplicaRemover {
             context.replication.remove(group, livesOn: true, at: context.environment.clock.now)
         }
         return !surplus.isEmpty
+    }
+
+    /// The core's other Raft groups. The ids of a topic are in order already, so sorting them is much faster than hashing.
+    private func surplus(keeping groups: [RaftGroupID]) -> [RaftGroupID] {
+        var kept = groups.sorted()[...]
+        return context.replication.groups.filter { group in
+            kept = kept.drop { $0 < group }
+            return group != .metadata && kept.first != group
+        }
     }
 }
 

@@ -16,6 +16,9 @@ struct SteeringAgenda {
     /// The partitions of the current or last round.
     private(set) var roundSize = 0
 
+    /// Full rounds visit one slice per round on average. For every so many partitions, they are that much rarer.
+    private static let partitionsPerStretch = 10_000
+
     init(sliceSize: Int) { self.sliceSize = max(1, sliceSize) }
 
     var isInRound: Bool { !waiting.isEmpty }
@@ -32,7 +35,7 @@ struct SteeringAgenda {
     /// - Returns: whether the round is a full one.
     mutating func begin(all: ArraySlice<RaftGroupID>, active: [RaftGroupID]) -> Bool {
         roundsSinceFull += 1
-        let isFull = needsFullRound || roundsSinceFull > (all.count - 1) / sliceSize
+        let isFull = needsFullRound || roundsSinceFull > (all.count - 1) / sliceSize * max(1, all.count / Self.partitionsPerStretch)
         waiting = isFull ? all.reversed() : watched.union(active).sorted(by: >)
         if isFull { (roundsSinceFull, needsFullRound) = (0, false) }
         // These may fall asleep in another state than the one that this round finds.

@@ -21,11 +21,11 @@ package struct CoreReport: Sendable {
 
 extension NodeCore {
     /// Takes a snapshot of the metrics. Large values are copy-on-write, so this is cheap.
-    func report() -> CoreReport {
+    func report(_ replication: ReplicationReport) -> CoreReport {
         CoreReport(
             connections: gateway.connections.clientConnectionCount, traffic: gateway.connections.traffic,
             requests: gateway.connections.meter,
-            replication: replication.report(),
+            replication: replication,
             groups: gateway.coordinators.all.filter(\.isLeading).map { $0.logic.report($0.image) },
             transactions: gateway.transactions.all.filter(\.isLeading).map { ($0.logic.shown, $0.logic.tally) },
             selfRepair: selfRepairCounts,

@@ -5,18 +5,33 @@ import Replication
 package import Storage
 import Synchronization
 
-// The node's metrics. Any thread may request them, and each core responds in its next turn.
+// The node's metrics. Any thread may request them, and each core begins to collect them in its next turn.
 
 extension Node {
     /// Collects the cores' reports, in core order. `done` is called on the core that responds last.
-    package func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) { ask({ $0.report() }, done) }
+    package func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) {
+        let answers = Answers<CoreReport>(count: inboxes.count)
+        for (index, inbox) in inboxes.enumerated() {
+            inbox.post { core in
+                var replication = ReplicationReport(countersOf: core.replication)
+                core.visitGroups { core, groups in
+                    replication.count(groups, of: core.replication)
+                } done: { core in
+                    if let all = answers.add(core.report(replication), at: index) { done(all) }
+                }
+            }
+        }
+    }
 
     /// Every partition that has a replica here, in no order.
     package func partitions(_ done: @escaping @Sendable ([PartitionReport]) -> Void) {
         let answers = Answers<[[PartitionReport]]>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
             inbox.post { core in
-                core.reportPartitions(core.replication.groups[...], after: []) { slices in
+                var slices: [[PartitionReport]] = []
+                core.visitGroups { core, groups in
+                    slices.append(groups.compactMap { core.engine.report($0) })
+                } done: { _ in
                     if let all = answers.add(slices, at: index) { done(Array(all.joined().joined())) }
                 }
             }
@@ -38,16 +53,15 @@ extension Node {
 }
 
 extension NodeCore {
-    /// Reports a slice of the partitions per turn.
-    fileprivate func reportPartitions(
-        _ groups: ArraySlice<RaftGroupID>, after earlier: [[PartitionReport]], done: @escaping @Sendable ([[PartitionReport]]) -> Void
+    /// Visits a slice of the Raft groups per turn.
+    fileprivate func visitGroups(
+        continuing begun: SlicedPass? = nil, _ visit: @escaping (NodeCore, ArraySlice<RaftGroupID>) -> Void,
+        done: @escaping (NodeCore) -> Void
     ) {
-        let slice = groups.prefix(max(1, context.node.configuration.limits.raft.groupsPerTurn))
-        let (reports, rest) = (earlier + [slice.compactMap { engine.report($0) }], groups.dropFirst(slice.count))
-        guard !rest.isEmpty else { return done(reports) }
-        _ = gateway.runtime.setTimer(at: gateway.runtime.now + .milliseconds(1)) { [weak self] in
-            self?.reportPartitions(rest, after: reports, done: done)
-        }
+        let now = context.environment.clock.now
+        var pass = begun ?? SlicedPass(context, at: now)
+        guard !pass.step(at: now, { visit(self, $0) }), let next = pass.next else { return done(self) }
+        _ = gateway.runtime.setTimer(at: next) { [weak self, pass] in self?.visitGroups(continuing: pass, visit, done: done) }
     }
 }
 

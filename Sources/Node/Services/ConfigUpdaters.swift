@@ -20,6 +20,7 @@ final class TopicConfigUpdater: CoreService {
             var settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
             if settings.archive != nil { features.usesArchive = true }
             if settings.published != nil { features.usesPublishing = true }
+            if settings.compaction != nil { features.usesCompaction = true }
             for (index, partition) in topic.partitions.enumerated() {
                 settings.place.partition = Int32(index)
                 context.engine.partition(partition.group)?.configure(settings)

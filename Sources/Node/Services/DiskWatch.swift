@@ -18,6 +18,7 @@ final class DiskWatch: CoreService {
     private var next = Instant.origin
     private var nextRetry = Instant.origin
     private var disks = SlowDisks()
+    private var updates = 0
     private var problem: NodeProblem?
 
     init(_ context: CoreContext) {
@@ -58,7 +59,8 @@ final class DiskWatch: CoreService {
             node.environment.log(.info, "node \(peer) \(state)")
         }
         (disks, nextRetry) = (current, now + Self.retryInterval)
-        for inbox in node.replicationInboxes { inbox.post { SlowDiskAvoidance($0).adopt(current) } }
+        updates += 1
+        for inbox in node.replicationInboxes { inbox.post { [updates] in SlowDiskAvoidance($0).adopt(current, number: updates) } }
     }
 
     private func reportProblem() {

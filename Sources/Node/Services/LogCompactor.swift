@@ -12,10 +12,12 @@ final class LogCompactor: CoreService {
     }
 
     private let context: CoreContext
+    private let features: PartitionFeatures
     private var state: State
 
-    init(_ context: CoreContext, at now: Instant) {
+    init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
         self.context = context
+        self.features = features
         state = .waiting(until: now)
     }
 
@@ -29,7 +31,7 @@ final class LogCompactor: CoreService {
         let settings = context.node.configuration.brokerSettings(in: context.gateway.metadata)
         let pause = settings[BrokerConfigs.logCleanerBackoff]
         state = .waiting(until: now + pause)
-        let compacted = context.engine.compacted
+        let compacted = features.usesCompaction ? context.engine.compacted : []
         guard !compacted.isEmpty else { return }
         reportProgress(compacted)
         guard settings[BrokerConfigs.logCleanerEnable] else { return }

@@ -20,12 +20,10 @@ final class LogRetention: CoreService {
     private var nextRetention: Instant
     private var pass: Pass?
 
-    /// A visit to all partitions, in slices.
     private struct Pass {
         var isRound: Bool
         var isRetention: Bool
-        var waiting: ArraySlice<RaftGroupID>
-        var nextSlice: Instant
+        var slices: SlicedPass
     }
 
     init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
@@ -41,16 +39,14 @@ final class LogRetention: CoreService {
         if pass == nil, isRound || isRetention {
             if isRound { nextRound = now + Self.roundInterval * roundStretch }
             if isRetention { nextRetention = now + retentionInterval }
-            pass = Pass(isRound: isRound, isRetention: isRetention, waiting: context.replication.groups[...], nextSlice: now)
+            pass = Pass(isRound: isRound, isRetention: isRetention, slices: SlicedPass(context, at: now))
         }
-        if let current = pass, now >= current.nextSlice {
-            let slice = current.waiting.prefix(max(1, context.node.configuration.limits.raft.groupsPerTurn))
-            visit(slice, isRound: current.isRound, isRetention: current.isRetention)
-            pass?.waiting = current.waiting.dropFirst(slice.count)
-            pass?.nextSlice = context.environment.clock.now + .milliseconds(1)
-            if slice.count == current.waiting.count { endPass() }
+        if var current = pass {
+            let (isRound, isRetention) = (current.isRound, current.isRetention)
+            let hasEnded = current.slices.step(at: now) { visit($0, isRound: isRound, isRetention: isRetention) }
+            if hasEnded { endPass() } else { pass = current }
         }
-        return pass?.nextSlice ?? min(nextRound, nextRetention)
+        return pass?.slices.next ?? min(nextRound, nextRetention)
     }
 
     /// Rounds over very many partitions are rarer, unless they may have to free disk space.

@@ -247,9 +247,11 @@ final class PartitionHost: CoreService {
 final class PartitionFeatures {
     var usesArchive = false
     var usesPublishing = false
+    var usesCompaction = false
 
     func include(_ partition: Partition) {
         if partition.hasArchive { usesArchive = true }
         if partition.settings.published != nil { usesPublishing = true }
+        if partition.settings.compaction != nil { usesCompaction = true }
     }
 }

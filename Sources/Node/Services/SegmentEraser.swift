@@ -6,12 +6,22 @@ import Storage
 /// Removes deleted records from the partition files of one core: from obsolete segments, from the start of a segment that the log start
 /// offset has moved into, and from local copies of archived segments. Confined to its core.
 final class SegmentEraser: CoreService {
+    /// A check of all partitions that is in progress.
+    private struct Check {
+        var slices: SlicedPass
+        let began: Instant
+        /// The earliest time of the deletions that it finds.
+        let since: Instant
+    }
+
+    private let context: CoreContext
     private let node: Node
     private let replication: ReplicationCore
     private let engine: EmbeddedEngine
     private let times: ErasureTimes
     private var next: Instant
     private var lookedAt: Instant
+    private var check: Check?
     /// The deleted prefix of each partition that needs no more work.
     private var erased: [RaftGroupID: DeletedPrefix] = [:]
     /// Partitions whose first segment must be rewritten, and the earliest time at which their records were deleted.
@@ -27,32 +37,52 @@ final class SegmentEraser: CoreService {
     private var isOverdue = false
 
     init(_ context: CoreContext, at now: Instant) {
+        self.context = context
         (node, replication, engine) = (context.node, context.replication, context.engine)
         times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
         (next, lookedAt) = (now + times.interval, now)
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard now >= next else { return next }
-        // The age of what a previous process deleted is unknown, so it does not wait.
-        let since = isFirstLook ? lookedAt + (.zero - times.delay) : lookedAt
-        let partitions = engine.all
-        var (stillErased, stillWaiting, stillFailing) = ([RaftGroupID: DeletedPrefix](), [RaftGroupID: Instant](), [RaftGroupID: Instant]())
-        for partition in partitions {
-            let group = partition.group
-            if let prefix = partition.retention.deletedPrefix {
-                if erased[group] == prefix { stillErased[group] = prefix } else { stillWaiting[group] = waiting[group] ?? since }
-            }
-            if partition.hasFilesToRemove, partition.replica.hasFailedCheckpoint { stillFailing[group] = failing[group] ?? since }
+        if check == nil {
+            guard now >= next else { return next }
+            // The age of what a previous process deleted is unknown, so it does not wait.
+            check = Check(
+                slices: SlicedPass(context, at: now), began: now, since: isFirstLook ? lookedAt + (.zero - times.delay) : lookedAt)
         }
-        (erased, waiting, failing, tried) = (stillErased, stillWaiting, stillFailing, [])
+        guard var current = check.take() else { return next }
+        let since = current.since
+        guard current.slices.step(at: now, { visit($0, deletedSince: since) }) else {
+            check = current
+            return current.slices.next
+        }
+        endCheck(at: now)
+        (isFirstLook, lookedAt, next) = (false, current.began, current.began + times.interval)
+        return next
+    }
+
+    private func visit(_ groups: ArraySlice<RaftGroupID>, deletedSince since: Instant) {
+        var withFiles: [RaftGroupID] = []
+        for group in groups {
+            guard let partition = engine.partition(group) else { continue }
+            let prefix = partition.retention.deletedPrefix
+            if erased[group] != prefix { erased[group] = nil }
+            waiting[group] = prefix == erased[group] ? nil : waiting[group] ?? since
+            if partition.hasFilesToRemove { withFiles.append(group) }
+            failing[group] = withFiles.last == group && partition.replica.hasFailedCheckpoint ? failing[group] ?? since : nil
+        }
+        replication.checkpoint(withFiles, always: true)
+    }
+
+    private func endCheck(at now: Instant) {
+        erased = erased.filter { engine.partition($0.key) != nil }
+        waiting = waiting.filter { engine.partition($0.key) != nil }
+        failing = failing.filter { engine.partition($0.key) != nil }
+        tried = []
         reported.formIntersection(waiting.keys)
-        replication.checkpoint(partitions.filter(\.hasFilesToRemove).map(\.group), always: true)
         engine.dropDeletedCopies()
         rewriteNext(at: now)
         noteOverdue([waiting, failing].contains { $0.values.contains { now - $0 > times.limit } })
-        (isFirstLook, lookedAt, next) = (false, now, now + times.interval)
-        return next
     }
 
     /// Rewrites one segment at a time, the one that has waited longest first.

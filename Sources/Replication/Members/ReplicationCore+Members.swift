@@ -37,8 +37,8 @@ extension ReplicationCore {
     /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
     public func steer(_ group: RaftGroupID, toward wanted: WantedMembers, renewed: Set<NodeID>) -> Steering {
         guard let replica = replicas[group], case .leader = replica.announcedRole else { return .onTheWay }
-        let current = replica.raft.configuration
-        guard !current.isJoint, replica.raft.configurationIndex <= replica.raft.commit else { return .onTheWay }
+        let current = replica.configuration
+        guard !current.isJoint, replica.peek({ $0.configurationIndex <= $0.commit }) else { return .onTheWay }
         let goal = Configuration(voters: wanted.voters, learners: wanted.learners)
         if current == goal { return handOver(replica, to: wanted.leader) ? .handingOver : .arrived }
         let newcomers = goal.voters.filter { !current.voters.contains($0) }
@@ -78,7 +78,7 @@ extension ReplicationCore {
     /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
     public func look(for wanted: [VoterID], of group: RaftGroupID, renewed: Set<NodeID>) {
         guard let replica = replicas[group] else { return }
-        let voters = replica.raft.configuration.voters
+        let voters = replica.configuration.voters
         let absent = wanted.filter {
             $0 != voter && (renewed.contains($0.node) || !voters.contains($0) || !isClose($0, in: replica))
         }
@@ -90,12 +90,11 @@ extension ReplicationCore {
 
     /// Whether the member is in sync. Ignores `isActive`: the quorum check resets that as often as groups are steered, maybe just before.
     func isClose(_ member: ReplicaStatus, in replica: Replica) -> Bool {
-        member.state == .replicate && presence.isHere(member.id.node)
-            && member.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue
+        member.state == .replicate && presence.isHere(member.id.node) && member.match.rawValue + Self.lagMax >= replica.last.rawValue
     }
 
     private func isClose(_ member: VoterID, in replica: Replica) -> Bool {
-        replica.raft.replica(member).map { isClose($0, in: replica) } ?? false
+        replica.peek { $0.replica(member) }.map { isClose($0, in: replica) } ?? false
     }
 
     /// Until the member has the configuration entry, its node may still delete the replica as obsolete: see ``isDispensable(_:)``.
@@ -152,8 +151,8 @@ extension ReplicationCore {
         if let giver = replica.giver, giver.node == node, environment.clock.now < giver.at + Self.returnMin { return false }
         if let node, replica.isDamaged(on: node) { return false }
         guard let node, node != voter.node, presence.isHere(node), !slowDisks.slow.contains(node),
-            let target = replica.raft.replicas.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
-            target.match.rawValue + Self.lagMax >= replica.raft.last.index.rawValue
+            let target = replica.members.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
+            target.match.rawValue + Self.lagMax >= replica.last.rawValue
         else { return false }
         return transfer(replica, to: target.id)
     }
@@ -174,7 +173,7 @@ extension ReplicationCore {
     public func resign(from group: RaftGroupID) -> Bool {
         guard let replica = replicas[group], replica.raft.role == .leader else { return false }
         // The quorum check clears `isActive` until the next response, and a sleeping group gets none.
-        let heirs = replica.raft.replicas.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !nodes.isLost($0.id.node) }
+        let heirs = replica.members.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !nodes.isLost($0.id.node) }
         let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
         transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
         return !heirs.isEmpty

@@ -58,16 +58,18 @@ extension ReplicationCore {
         guard !living.isEmpty else { return }
         // With many groups, each round repeats only a share of the partitions' announcements. A lost one is repeated within seven rounds.
         let shares = UInt64(min(7, replicas.count / max(1, limits.raft.groupsPerTurn) / 4 * 2 + 1))
-        let share = announcements.roundCount % shares
-        let repeated = !strangers.isEmpty ? groups : isRound ? groups.filter { !$0.isPartition || $0.rawValue % shares == share } : []
-        let led = fresh.union(repeated.filter(isLed)).sorted()
+        let repeated = !strangers.isEmpty ? groups : isRound ? announcements.repetitions(among: groups, shares: shares) : []
+        let candidates = fresh.union(repeated)
+        announcements.unreached.subtract(candidates)
+        let led = candidates.filter(isLed).sorted()
         for node in living {
             let isTold = isRound || strangers.contains(node)
             let notes = led.compactMap { group -> LeaderNote? in
-                guard isTold || fresh.contains(group), let replica = replicas[group], case .leader(let term) = replica.announcedRole,
-                    !replica.hasReached(node)
-                else { return nil }
-                return LeaderNote(group: group, leader: voter.node, term: term)
+                guard let replica = replicas[group], case .leader(let term) = replica.announcedRole, !replica.hasReached(node) else {
+                    return nil
+                }
+                announcements.unreached.insert(group)
+                return isTold || fresh.contains(group) ? LeaderNote(group: group, leader: voter.node, term: term) : nil
             }
             if !notes.isEmpty { outbound.add(.leaders(notes), to: node) }
         }
@@ -80,8 +82,10 @@ struct LeaderAnnouncements {
     var fresh: Set<RaftGroupID> = []
     /// Nodes that have received no announcement yet.
     var strangers: Set<NodeID> = []
+    /// The led groups that had no member on some live node at their last announcement.
+    var unreached: Set<RaftGroupID> = []
     private var nextRound: Instant?
-    private(set) var roundCount: UInt64 = 0
+    private var roundCount: UInt64 = 0
 
     /// Frames can be lost, so all leaderships are announced again at this interval.
     private static let roundInterval: Duration = .seconds(3)
@@ -100,6 +104,12 @@ struct LeaderAnnouncements {
         return isRound
     }
 
+    /// The groups to announce again in this round. Of many partitions, these are one share of those that some node does not replicate.
+    func repetitions(among groups: [RaftGroupID], shares: UInt64) -> [RaftGroupID] {
+        guard shares > 1 else { return groups + unreached }
+        return groups.filter { !$0.isPartition } + unreached.filter { $0.rawValue % shares == roundCount % shares }
+    }
+
     /// When the next full announcement is due. Nil without peers.
     var due: Instant? { nextRound }
 }
@@ -112,5 +122,5 @@ extension Configuration {
 
 extension Replica {
     /// Whether this leader knows that a member on `node` has part of the log.
-    fileprivate func hasReached(_ node: NodeID) -> Bool { peek { $0.replicas }.contains { $0.id.node == node && $0.match > .zero } }
+    fileprivate func hasReached(_ node: NodeID) -> Bool { members.contains { $0.id.node == node && $0.match > .zero } }
 }

@@ -10,7 +10,8 @@ public struct SlowDiskAvoidance {
     public init(_ core: ReplicationCore) { self.core = core }
 
     /// Acts on a new view of the disks. The host repeats the call while this node is slow, which retries the transfers that failed.
-    public func adopt(_ disks: SlowDisks) {
+    /// - Parameter number: counts the calls.
+    public func adopt(_ disks: SlowDisks, number: Int) {
         guard core.mutant != .slowDiskKeepsLeadership else { return }
         let (before, own) = (core.slowDisks, core.voter.node)
         core.slowDisks = disks
@@ -18,7 +19,9 @@ public struct SlowDiskAvoidance {
         guard hasNewSlowNode || disks.slow.contains(own) || before.slow.contains(own) else { return }
         // A repeated call only retries transfers. The other partitions adapt whenever they have work.
         let skipsFollowers = disks.slow == before.slow && core.replicas.count > RaftLimits().groupsPerTurn
-        for group in core.groups {
+        let shares = skipsFollowers ? core.replicas.count / RaftLimits().groupsPerTurn : 1
+        // Of many partitions, each call retries only a share.
+        for (place, group) in core.groups.enumerated() where !group.isPartition || place % shares == number % shares {
             guard let replica = core.replica(group) else { continue }
             if skipsFollowers, group.isPartition, replica.raft.look().role != .leader { continue }
             adapt(replica)

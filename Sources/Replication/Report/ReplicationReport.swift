@@ -50,45 +50,49 @@ struct ReplicationTally {
     var snapshotBytesSent: UInt64 = 0
 }
 
-extension ReplicationCore {
-    /// Collects the metrics in one pass over the groups.
-    public func report() -> ReplicationReport {
-        var report = ReplicationReport()
-        report.snapshotsComing = fetching.count
-        report.snapshotsInstalled = tally.snapshotsInstalled
-        report.snapshotBytesSent = tally.snapshotBytesSent
-        for (kind, count) in tally.electionsWon { report.counts[kind]?.electionsWon = count }
-        for (kind, durations) in tally.commits { report.counts[kind]?.commits = durations }
-        let lost = nodes.lost
-        for kind in GroupKind.allCases {
-            var counts = ReplicationReport.Counts()
-            for (group, replica) in replicas where GroupKind(group) == kind {
-                let look = replica.raft.look()
-                counts.termMax = max(counts.termMax, look.term.rawValue)
-                if case .leader = replica.announcedRole {
-                    counts.led += 1
-                    // No member of a sleeping group lags.
-                    let isKnown = !look.needsTicks && lost.isEmpty && report.lag.count >= presence.living.count
-                    if !isKnown && isBehind(replica, lost, &report.lag) || lacking[group] != nil { counts.underReplicated += 1 }
-                } else if let leader = look.leader, leader != voter, !lost.contains(leader.node) {
-                    counts.followed += 1
-                } else {
-                    counts.leaderless += 1
-                }
-            }
-            report.counts[kind]? += counts
-        }
-        return report
+extension ReplicationReport {
+    /// Takes a core's counters. ``count(_:of:)`` adds its groups.
+    public init(countersOf core: ReplicationCore) {
+        snapshotsComing = core.fetching.count
+        snapshotsInstalled = core.tally.snapshotsInstalled
+        snapshotBytesSent = core.tally.snapshotBytesSent
+        for (kind, count) in core.tally.electionsWon { counts[kind]?.electionsWon = count }
+        for (kind, durations) in core.tally.commits { counts[kind]?.commits = durations }
     }
 
-    /// Whether a voter of a group led here is unreachable or lags by more than `lagMax`. Also updates each node's `lag`.
-    private func isBehind(_ replica: Replica, _ lost: Set<NodeID>, _ lag: inout [NodeID: UInt64]) -> Bool {
-        let last = replica.raft.last.index.rawValue
+    /// Adds groups of the core by their roles. Those that it no longer has are skipped.
+    public mutating func count(_ groups: ArraySlice<RaftGroupID>, of core: ReplicationCore) {
+        let lost = core.nodes.lost
+        for kind in GroupKind.allCases {
+            var found = Counts()
+            for group in groups where GroupKind(group) == kind {
+                guard let replica = core.replicas[group] else { continue }
+                let look = replica.raft.look()
+                found.termMax = max(found.termMax, look.term.rawValue)
+                if case .leader = replica.announcedRole {
+                    found.led += 1
+                    // No member of a sleeping group lags.
+                    let isKnown = !look.needsTicks && lost.isEmpty && lag.count >= core.presence.living.count
+                    if !isKnown && noteLag(of: replica, lost: lost) || core.lacking[group] != nil { found.underReplicated += 1 }
+                } else if let leader = look.leader, leader != core.voter, !lost.contains(leader.node) {
+                    found.followed += 1
+                } else {
+                    found.leaderless += 1
+                }
+            }
+            counts[kind]? += found
+        }
+    }
+
+    /// Updates each node's `lag` from a group that is led here.
+    /// - Returns: whether a voter is unreachable or out of sync.
+    private mutating func noteLag(of replica: Replica, lost: Set<NodeID>) -> Bool {
+        let last = replica.last.rawValue
         var isBehind = false
-        for member in replica.raft.replicas {
+        for member in replica.members {
             let lacks = last - min(last, member.match.rawValue)
             lag[member.id.node] = max(lag[member.id.node] ?? 0, lacks)
-            if member.isVoter, lost.contains(member.id.node) || lacks > Self.lagMax { isBehind = true }
+            if member.isVoter, lost.contains(member.id.node) || lacks > ReplicationCore.lagMax { isBehind = true }
         }
         return isBehind
     }

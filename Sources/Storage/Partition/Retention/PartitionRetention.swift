@@ -182,7 +182,8 @@ package struct PartitionRetention {
     /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the
     /// leader's.
     package var deletedPrefix: DeletedPrefix? {
-        partition.replica.featureLevel >= FeatureLevel.compaction ? log.deletedPrefix(below: partition.logStart) : nil
+        guard let prefix = log.deletedPrefix(below: partition.logStart) else { return nil }
+        return partition.replica.featureLevel >= FeatureLevel.compaction ? prefix : nil
     }
 
     /// Rewrites the first segment without its deleted records, on the compaction thread.
