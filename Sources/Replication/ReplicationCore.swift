@@ -221,6 +221,8 @@ public final class ReplicationCore {
         if ready.installed != nil { replica.installedToken = ready.token }
         if let token = ready.token { submissions.add(replica, token: token, from: &ready) }
         if !ready.committed.isEmpty { apply(ready.committed, to: replica, at: now) }
+        // A node that is no longer a member must learn the leader from announcements.
+        if ready.committed.contains(where: { $0.kind == .configuration }) { announcements.unreached.insert(replica.group) }
         announceRole(replica, replica.raft.look(), at: now)
         for read in ready.reads { replica.finishRead(read) }
         if let offer = ready.offer { take(offer, for: replica, at: now) }

@@ -82,6 +82,7 @@ import Testing
         limits.raft.groupsPerTurn = 4
         let nodes = try cluster(3, limits)
         let core = try #require(nodes[0].core)
+        try #require(groups.allSatisfy(core.isLed))
         // Seven rounds of three seconds cover all shares.
         run(nodes, turns: 2500)
         #expect(core.announcements.unreached.isEmpty)

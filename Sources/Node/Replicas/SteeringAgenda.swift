@@ -16,7 +16,7 @@ struct SteeringAgenda {
     /// The partitions of the current or last round.
     private(set) var roundSize = 0
 
-    /// Full rounds visit one slice per round on average. For every so many partitions, they are that much rarer.
+    /// The number of rounds between two full ones is the number of slices, multiplied by the partitions divided by this.
     private static let partitionsPerStretch = 10_000
 
     init(sliceSize: Int) { self.sliceSize = max(1, sliceSize) }

@@ -7,7 +7,7 @@ import Replication
 /// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
 /// to operators. Confined to the home core.
 final class DiskWatch: CoreService {
-    /// How often a slow node tries again to transfer what it still leads.
+    /// How often a slow node tries again to transfer what it still leads. Of many partitions, it tries one share each time.
     private static let retryInterval: Duration = .milliseconds(300)
     private static let problemKey = "slow disk"
     private static let remedy = "check the disk and other programs that use it; if it does not recover, replace the disk or the node"

@@ -145,8 +145,9 @@ final class ReplicaSteering: CoreService {
             case .onTheWay: break
             case .handingOver: handOversLeft -= 1
             case .arrived where image.moves[group] != nil: arrived[group] = wanted.voters.map(\.node)
-            // A preferred leader that is up may still have to catch up.
-            case .arrived: isSettled = !(wanted.leader.map(living.contains) ?? false)
+            // A preferred leader that is up may still have to catch up. So may a lagging replica, and its group may then fall asleep
+            // before any round has seen it awake.
+            case .arrived: isSettled = !(wanted.leader.map(living.contains) ?? false) && replication.lacking[group] == nil
             }
         }
         if !arrived.isEmpty { reportArrivals(arrived) }

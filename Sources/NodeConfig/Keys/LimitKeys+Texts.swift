@@ -241,7 +241,8 @@ extension LimitKeys {
         """,
         "limits.journal.uncheckpointed-entries-max": """
         Entries not yet covered by a checkpoint. At the limit the Raft groups with the most are checkpointed. Small entries, \
-        such as offset commits, each add about 1 µs to a restart regardless of their size.
+        such as offset commits, each add about 1 µs to a restart regardless of their size. Each Raft group after the first \
+        10,000 raises the limit by 10.
         """,
         "limits.memory.bytes-max": """
         Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from \

@@ -82,17 +82,18 @@ struct LeaderAnnouncements {
     var fresh: Set<RaftGroupID> = []
     /// Nodes that have received no announcement yet.
     var strangers: Set<NodeID> = []
-    /// The led groups that had no member on some live node at their last announcement.
+    /// The groups whose leader some live node may not know: at the last announcement it had no member that had responded, or the members
+    /// have changed since.
     var unreached: Set<RaftGroupID> = []
     private var nextRound: Instant?
     private var roundCount: UInt64 = 0
 
-    /// Frames can be lost, so all leaderships are announced again at this interval.
+    /// Frames can be lost, so announcements are repeated at this interval.
     private static let roundInterval: Duration = .seconds(3)
 
     func isDue(at now: Instant) -> Bool { !fresh.isEmpty || !strangers.isEmpty || nextRound.map { $0 <= now } ?? false }
 
-    /// - Returns: whether to announce all leaderships to all nodes now.
+    /// - Returns: whether to repeat announcements now.
     mutating func beginRound(at now: Instant, hasPeers: Bool) -> Bool {
         guard hasPeers else {
             nextRound = nil
@@ -110,7 +111,7 @@ struct LeaderAnnouncements {
         return groups.filter { !$0.isPartition } + unreached.filter { $0.rawValue % shares == roundCount % shares }
     }
 
-    /// When the next full announcement is due. Nil without peers.
+    /// When the next round is due. Nil without peers.
     var due: Instant? { nextRound }
 }
 
