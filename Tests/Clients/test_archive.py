@@ -18,7 +18,7 @@ from harness.records import Record
 from harness.store import VARIABLES, read_object
 from harness.waiting import DEADLINE
 
-pytestmark = pytest.mark.computes(seconds=60)
+pytestmark = pytest.mark.computes(seconds=110)
 
 QUICK = {
     "archive": "s3://records/test",

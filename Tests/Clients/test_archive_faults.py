@@ -17,7 +17,7 @@ from harness.records import Record
 from harness.waiting import DEADLINE
 from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
-pytestmark = pytest.mark.sleeps(seconds=100)
+pytestmark = pytest.mark.sleeps(seconds=200)
 
 Start = Callable[[], Node]
 

@@ -17,7 +17,7 @@ from harness.records import Record
 from test_archive import QUICK, archiving_cluster, archiving_node, figure, until
 from test_restore import commit, committed
 
-pytestmark = pytest.mark.sleeps(seconds=60)
+pytestmark = pytest.mark.sleeps(seconds=150)
 
 SLOW = {"archive": QUICK["archive"]}
 """Records wait ten minutes, as by default."""

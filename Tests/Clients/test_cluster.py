@@ -15,7 +15,7 @@ from harness.waiting import DEADLINE
 from harness.wire import Wire
 from test_kill import verify, wait_for_progress
 
-pytestmark = pytest.mark.computes(seconds=200)
+pytestmark = pytest.mark.computes(seconds=100)
 
 
 def topic(cluster: Cluster, name: str, partitions: int) -> None:

@@ -17,7 +17,7 @@ from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads, topic
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.sleeps(seconds=100)
+pytestmark = pytest.mark.sleeps(seconds=150)
 
 
 def leads_what_it_should(cluster: Cluster, topics: list[str]) -> bool:

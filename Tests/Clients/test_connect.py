@@ -15,7 +15,7 @@ from harness.postgres import Database
 from harness.waiting import DEADLINE, until
 from test_group_commands import parsed
 
-pytestmark = pytest.mark.computes(seconds=160)
+pytestmark = pytest.mark.computes(seconds=200)
 
 FILE = "org.apache.kafka.connect.file.FileStream"
 

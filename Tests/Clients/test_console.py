@@ -18,7 +18,7 @@ from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=100)
+pytestmark = pytest.mark.computes(seconds=170)
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'</script>&amp; ?#/+%41"
 ORDERS = 600

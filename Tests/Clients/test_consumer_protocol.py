@@ -24,7 +24,7 @@ from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 from test_acls import ALICE, CONFIG, MALLORY, acls, add_users
 
-pytestmark = pytest.mark.sleeps(seconds=150)
+pytestmark = pytest.mark.sleeps(seconds=200)
 
 LIBRARIES = ["java", "confluent"]
 

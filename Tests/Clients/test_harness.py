@@ -17,7 +17,7 @@ from harness.node import ROOT, Node
 from harness.pace import Pace
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=50)
 
 STALL = 2.0
 

@@ -27,7 +27,7 @@ from harness.records import Record
 from harness.waiting import DEADLINE
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=50)
+pytestmark = pytest.mark.computes(seconds=130)
 
 KILLS = 4
 

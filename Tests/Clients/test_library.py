@@ -18,7 +18,7 @@ from harness.transforming import Transformation
 from harness.waiting import DEADLINE
 from test_acls import ALICE, CONFIG, acls, add_users
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=100)
 
 
 class Lines:

@@ -16,7 +16,7 @@ from harness.node import ROOT, Node, binary
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps
+pytestmark = pytest.mark.sleeps(seconds=120)
 
 SCRIPT = str(ROOT / "scripts/copy-records")
 PARTITIONS = 3

@@ -10,7 +10,7 @@ from harness.records import BASE, Record, fresh
 from harness.select import each
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes
+pytestmark = pytest.mark.computes(seconds=50)
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
-pytestmark = [pytest.mark.computes(seconds=250), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
+pytestmark = [pytest.mark.computes(seconds=330), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 

@@ -22,7 +22,7 @@ from harness.records import Record
 from harness.waiting import DEADLINE
 from test_archive import archiving_cluster, archiving_node, until
 
-pytestmark = pytest.mark.sleeps(seconds=90)
+pytestmark = pytest.mark.sleeps(seconds=300)
 
 NewNode = Callable[..., Node]
 

@@ -12,7 +12,7 @@ from harness.node import Node
 from test_archive import archiving_node, until
 from test_restore import CONFIG, SECURED, TIERED, commit, flush, inspect, objects, restore, values, write
 
-pytestmark = pytest.mark.sleeps(seconds=40)
+pytestmark = pytest.mark.sleeps(seconds=100)
 
 NewNode = Callable[..., Node]
 POINT = "the recovery point is missing, damaged or outdated (recovery/0000000001.a and .b)"

@@ -15,7 +15,7 @@ from harness.store import weed
 from harness.waiting import DEADLINE, until
 from test_archive import figure
 
-pytestmark = pytest.mark.sleeps(seconds=120)
+pytestmark = pytest.mark.sleeps(seconds=180)
 
 
 @pytest.fixture

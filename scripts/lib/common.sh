@@ -51,6 +51,10 @@ need_packages() {
 # shellcheck disable=SC2034
 STATIC_LIBRARIES=(libc6-dev libstdc++6 libexpat1-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libzstd-dev zlib1g-dev)
 
+# SwiftPM's options for the optimised build. Debug information slows the compiler, and the static program is stripped anyway.
+OPTIMISED=(-c release)
+[ "${MARTLET_DEBUG_INFO:-}" = 1 ] || OPTIMISED+=(-debug-info-format none)
+
 # SwiftPM's options for a release build without optimisation, as settingsUnoptimised in Package.swift. Asserts stay off, as in the optimised program.
 # shellcheck disable=SC2034
 UNOPTIMISED=(-debug-info-format none -Xswiftc -Onone -Xswiftc -no-emit-module-separately-wmo -Xswiftc -assert-config -Xswiftc Release)
