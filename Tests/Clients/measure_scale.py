@@ -2,7 +2,7 @@
 
 Every partition has three replicas and one record. Every group has five committed offsets. The steps run in this order, all of them by default:
 
-- rest: processor time, anonymous memory and descriptors of the busiest node, with no clients.
+- rest: processor time, anonymous memory and descriptors of the busiest node, with no clients. Then, for as long again, the longest heartbeat.
 - pages: Metadata of all topics, /metrics, `cluster status` and the console's pages. `stall_ms` is the longest that another client waited meanwhile.
 - kill: the time until all partitions have leaders after SIGKILL, the cost of running without that node, its restart, and the return of its leaderships.
 - stop: the same with SIGTERM, and the time that the node takes to stop.
@@ -111,11 +111,13 @@ def fill(cluster: Cluster, count: int, per_topic: int, groups: int) -> None:
 def rest(what: str, cluster: Cluster, seconds: float) -> None:
     nodes = [node for node in cluster.nodes if node.alive]
     before = [cpu(node) for node in nodes]
+    time.sleep(seconds)
+    share = max(100 * (cpu(node) - used) / seconds for node, used in zip(nodes, before, strict=True))
     with stalls(nodes[0], pause=0.05) as figures:
         time.sleep(seconds)
     tell(
         what,
-        percent_of_a_core=max(100 * (cpu(node) - used) / seconds for node, used in zip(nodes, before, strict=True)),
+        percent_of_a_core=share,
         megabytes=max(node.resident_bytes() for node in nodes) / 1e6,
         descriptors=max(len(os.listdir(f"/proc/{node.pid}/fd")) for node in nodes),
         **figures,
