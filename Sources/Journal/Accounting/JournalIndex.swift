@@ -183,8 +183,8 @@ struct JournalIndex: Sendable {
         return slots.lazy.filter { [places] in places[$0]?.hasOldestRecord(in: number) ?? false }.compactMap { [places] in places[$0] }
     }
 
-    /// The distinct slots that are in use, sorted by their groups. A slot that is reused later has no records in older segments, so the order
-    /// stays valid for them.
+    /// The distinct slots that are in use, sorted by their groups. A slot that is reused later has no records in older segments, so the
+    /// order stays valid for them.
     private func inGroupOrder(_ slots: [Int]) -> [Int] {
         var isSeen = [Bool](repeating: false, count: places.count)
         var found: [(group: RaftGroupID, slot: Int)] = []
