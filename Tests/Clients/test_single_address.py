@@ -5,6 +5,7 @@ import pathlib
 import re
 import struct
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -185,6 +186,28 @@ PIPELINES: list[tuple[type[Load], int, str, dict[str, str]]] = [
     (IdempotentSaramaLoad, 1, "kafka-python", {}),
 ]
 """A producer, its topic's partitions, and the library and options of the group that consumes the topic. All producers are idempotent."""
+
+
+def test_a_node_that_was_paused_does_not_forward_an_old_request(tmp_path: pathlib.Path) -> None:
+    cluster, ports = Cluster(tmp_path, 3, {"listener.security.protocol.map": "SINGLE:PLAINTEXT", "single.address.listeners": "SINGLE"}), free_ports(3)
+    for node, port in zip(cluster.nodes, ports):
+        node.arguments += ["--listen", f"PLAINTEXT://{node.listen},SINGLE://127.0.0.1:{port}"]
+    try:
+        cluster.start()
+        topic = create_topic(cluster, "orders", 1)
+        with Wire(cluster.host, ports[0]) as client, Wire(cluster.host, ports[1]) as repeating:
+            assert client.commit("late", topic, {0: 1}) == [0]
+            cluster.pause(cluster.nodes[0])
+            client.send(8, 2, Wire.commit_body("late", topic, {0: 2}))
+            # Longer than a node may be paused before it distrusts its connections.
+            time.sleep(3.5)
+            assert repeating.commit("late", topic, {0: 3}) == [0]
+            cluster.resume(cluster.nodes[0])
+            is_closed = client.closed_within(10)
+            assert repeating.committed("late", topic, [0])[0][0] == 3
+            assert is_closed
+    finally:
+        cluster.end()
 
 
 def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paused(balancer: Balancer) -> None:

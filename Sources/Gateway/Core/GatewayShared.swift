@@ -21,6 +21,7 @@ package final class GatewayShared: Sendable {
     /// Carries forwarded requests and their responses.
     let peers: any PeerLinks
     package let forwardingPeers = ForwardingPeers()
+    package let pauses: PauseWatch
     /// The node's static settings (Kafka's names), as given at start.
     package let staticConfigs: [String: String]
     package let certificates = NodeCertificates()
@@ -62,6 +63,7 @@ package final class GatewayShared: Sendable {
         self.node = node
         self.environment = environment
         self.limits = limits
+        pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.metadata = metadata
         self.leaders = leaders
         self.nodes = nodes

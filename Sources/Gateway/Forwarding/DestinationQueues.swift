@@ -45,11 +45,15 @@ final class DestinationQueues {
     private unowned let forwarder: Forwarder
     /// Called when parts have found no leader in time.
     private let didGiveUp: () -> Void
+    /// Called when parts were dropped because they are no longer wanted. They get no response.
+    private let didDrop: () -> Void
     private var queues: [Key: Queue] = [:]
     private var lastNumber: UInt64 = 0
     private var isTimerSet = false
 
-    init(_ forwarder: Forwarder, didGiveUp: @escaping () -> Void) { (self.forwarder, self.didGiveUp) = (forwarder, didGiveUp) }
+    init(_ forwarder: Forwarder, didGiveUp: @escaping () -> Void, didDrop: @escaping () -> Void) {
+        (self.forwarder, self.didGiveUp, self.didDrop) = (forwarder, didGiveUp, didDrop)
+    }
 
     func add(_ request: any AnyForwardedRequest, parts: [(destination: Destination, retry: RetryRule)]) {
         lastNumber += 1
@@ -86,7 +90,7 @@ final class DestinationQueues {
     private func advance(_ touched: [Queue], isPauseOver: Bool) {
         var ready: [(part: Part, queue: Queue, node: NodeID)] = []
         var abandoned: [Part] = []
-        var lacksLeader = false
+        var (lacksLeader, hasDropped) = (false, false)
         for queue in touched {
             defer { if queue.inFlight == 0, queue.retries.isEmpty, queue.unsent.isEmpty { queues[queue.key] = nil } }
             guard !queue.retries.isEmpty || !queue.unsent.isEmpty else { continue }
@@ -107,7 +111,11 @@ final class DestinationQueues {
             }
             guard let leader else { continue }
             queue.node = leader
-            for part in takeWaiting(queue) where part.request.isWanted {
+            for part in takeWaiting(queue) {
+                guard part.request.isWanted else {
+                    hasDropped = true
+                    continue
+                }
                 queue.inFlight += 1
                 ready.append((part, queue, leader))
             }
@@ -115,6 +123,7 @@ final class DestinationQueues {
         send(ready)
         for part in abandoned { part.request.finishPart() }
         if lacksLeader { didGiveUp() }
+        if hasDropped { didDrop() }
     }
 
     private func takeWaiting(_ queue: Queue) -> [Part] {

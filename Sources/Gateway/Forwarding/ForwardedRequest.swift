@@ -12,7 +12,7 @@ enum AttemptResult {
 
 /// A client's request while its parts are forwarded, for code that does not depend on its API.
 protocol AnyForwardedRequest: AnyObject {
-    /// False once nobody needs the request to be served.
+    /// False once nobody needs the request to be served, or its client may have repeated it through another node.
     var isWanted: Bool { get }
     var patience: Duration? { get }
 
@@ -43,7 +43,7 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
         }
     }
 
-    var isWanted: Bool { request.connection.isOpen || plan.outlivesConnection }
+    var isWanted: Bool { plan.outlivesConnection || request.connection.isOpen && !session.wasPaused }
 
     var patience: Duration? { plan.patience }
 

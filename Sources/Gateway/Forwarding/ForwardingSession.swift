@@ -10,7 +10,10 @@ import Replication
 final class ForwardingSession {
     unowned let forwarder: Forwarder
     private let connection: Connection
-    private(set) lazy var queues = DestinationQueues(forwarder) { [weak self] in self?.leaveIfStranded() }
+    private let openedAt: Instant
+    private(set) lazy var queues = DestinationQueues(
+        forwarder, didGiveUp: { [weak self] in self?.leaveIfStranded() },
+        didDrop: { [weak self] in self?.connection.close(.server("this node was paused, so the client's requests may be outdated")) })
     private var channels: [NodeID: ForwardingChannel] = [:]
     /// A fetch has channels of its own, because a long poll would delay the responses after it. These are free for the next fetch.
     private var idleFetchChannels: [NodeID: ForwardingChannel] = [:]
@@ -28,7 +31,12 @@ final class ForwardingSession {
     var fullHeartbeat: ConsumerGroupHeartbeatRequest?
     var knownEnds = KnownEnds()
 
-    init(_ connection: Connection, forwarder: Forwarder) { (self.connection, self.forwarder) = (connection, forwarder) }
+    init(_ connection: Connection, forwarder: Forwarder) {
+        (self.connection, self.forwarder, openedAt) = (connection, forwarder, forwarder.runtime.environment.clock.now)
+    }
+
+    /// Whether the node has been paused since the client connected.
+    var wasPaused: Bool { forwarder.shared.pauses.wasPaused(since: openedAt, at: forwarder.runtime.environment.clock.now) }
 
     // MARK: - Channels
 

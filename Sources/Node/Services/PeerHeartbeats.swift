@@ -25,6 +25,7 @@ final class PeerHeartbeats: CoreService {
         didBeat = false
         if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
         let (node, peers) = (context.node, peers)
+        node.gateway.pauses.noteHeartbeat(at: peers.isEmpty ? nil : now)
         guard !peers.isEmpty else {
             lastSent = nil
             return nil

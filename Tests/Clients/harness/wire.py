@@ -254,11 +254,14 @@ class Wire:
         assert all(p[4] == 0 for p in parts), f"OffsetFetch answers {parts}"
         return {p[0]: (p[1], p[3]) for p in parts}
 
+    @staticmethod
+    def commit_body(group: str, topic: str, offsets: dict[int, int], member: str = "", generation: int = -1) -> bytes:
+        body = string(group) + struct.pack(">i", generation) + string(member) + struct.pack(">qi", -1, 1) + string(topic)
+        return body + struct.pack(">i", len(offsets)) + b"".join(struct.pack(">iq", p, o) + string("") for p, o in offsets.items())
+
     def commit(self, group: str, topic: str, offsets: dict[int, int], member: str = "", generation: int = -1) -> list[int]:
         """OffsetCommit v2 for one topic: each partition's error code."""
-        body = string(group) + struct.pack(">i", generation) + string(member) + struct.pack(">qi", -1, 1) + string(topic)
-        body += struct.pack(">i", len(offsets))
-        r = self.call(8, 2, body + b"".join(struct.pack(">iq", p, o) + string("") for p, o in offsets.items()))
+        r = self.call(8, 2, self.commit_body(group, topic, offsets, member, generation))
         return [p[1] for p in r.array(lambda: (r.string(), r.array(lambda: (r.i32(), r.i16()))))[0][1]]
 
     def coordinator(self, group: str) -> tuple[int, int]:

@@ -383,6 +383,26 @@ extension FetchResponse {
         #expect(client.output.closes == [true])
     }
 
+    @Test(arguments: [true, false])
+    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(isReadBeforePause: Bool) throws {
+        let nodes = try SingleAddressCluster()
+        let (coordinator, entry) = try nodes.roles(ofGroups: true)
+        let client = try nodes.connect(to: entry)
+        #expect(try client.send(commit(1), version: 8).topics[0].partitions[0].errorCode == .none)
+        if isReadBeforePause { try client.submit(commit(2), version: 8) }
+        nodes.cluster.paused = [entry]
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(try nodes.connect(to: coordinator).send(commit(3), version: 8).topics[0].partitions[0].errorCode == .none)
+        nodes.cluster.paused = []
+        if !isReadBeforePause { try client.submit(commit(2), version: 8) }
+        try nodes.cluster.advance(by: .seconds(4))
+        #expect(!client.output.closes.isEmpty)
+        let offsets = OffsetFetchRequest.with {
+            ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitionIndexes) = ("wide", [0]) }])
+        }
+        #expect(try nodes.connect(to: entry).send(offsets, version: 7).topics[0].partitions[0].committedOffset == 3)
+    }
+
     /// Makes the client the only member of `g`.
     private func join(_ client: ClusterConnection) throws -> HeartbeatRequest {
         _ = try client.send(

@@ -24,6 +24,8 @@ final class ClusterFixture {
     private(set) var members: [Int32: Member] = [:]
     /// Frames from and to these nodes are dropped.
     var isolated: Set<Int32> = []
+    /// These nodes get no turns, although their clocks advance. Frames to them are dropped.
+    var paused: Set<Int32> = []
     /// Frames of this lane are dropped.
     var brokenLane: PeerFrame.Lane?
     /// The disks of the nodes that were stopped.
@@ -84,7 +86,7 @@ final class ClusterFixture {
 
     /// Runs one node until it is idle. Its frames stay in the network.
     func run(_ id: Int32) {
-        guard let member = members[id] else { return }
+        guard let member = members[id], !paused.contains(id) else { return }
         for _ in 0..<1000 {
             let wakes = member.environment.wakes
             for core in member.cores { _ = core.turn(at: now) }
@@ -100,7 +102,7 @@ final class ClusterFixture {
         let frames = network.take()
         for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
-            if frame.lane != brokenLane { members[receiver]?.node.receive(frame, from: NodeID(sender)) }
+            if frame.lane != brokenLane, !paused.contains(receiver) { members[receiver]?.node.receive(frame, from: NodeID(sender)) }
         }
         return !frames.isEmpty
     }
