@@ -68,6 +68,8 @@ class ConfluentMember(Member):
             message = consumer.poll(0.05)
             if message is not None and not message.error():
                 self.consumed([(message.partition(), message.offset())])
+        # If an assignment is waiting, close() may leave the group before it calls `revoked`. A repeat of the last commit would then fail.
+        self.positions.clear()
         consumer.close()
 
     def generation(self) -> int:
