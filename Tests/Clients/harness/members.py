@@ -203,7 +203,7 @@ class HostedMember(MemberProcess):
 
     def end(self) -> None:
         if not self.all("ended"):
-            self.tell("leave")
+            self.tell("end")
 
 
 class Trickle:

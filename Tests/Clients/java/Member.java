@@ -23,7 +23,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 /**
  * A group member: its options, commands and events are those of Tests/Clients/members/base.py. Beside them, `commit` may be `auto`: the library
  * commits by itself, as it does by default; and `pattern` is a regular expression to subscribe to: partitions are then told as TOPIC/NUMBER.
- * `poll_ms` is the timeout of each poll, 100 by default.
+ * `poll_ms` is the timeout of each poll, 100 by default. The command `end` stops the member at once, without a last commit.
  */
 final class Member implements ConsumerRebalanceListener {
     private static final Map<String, String> ASSIGNORS = Map.of(
@@ -39,6 +39,7 @@ final class Member implements ConsumerRebalanceListener {
     private final CountDownLatch mayJoin = new CountDownLatch(1);
     private volatile boolean going;
     private volatile boolean leaving;
+    private volatile boolean ending;
     private final Map<TopicPartition, Long> positions = new HashMap<>();
     private final Map<TopicPartition, Long> counts = new HashMap<>();
 
@@ -84,6 +85,11 @@ final class Member implements ConsumerRebalanceListener {
     void obey(String word) {
         if (word.equals("go")) going = true;
         if (word.equals("leave")) leaving = true;
+        if (word.equals("end")) {
+            ending = true;
+            leaving = true;
+            consumer.wakeup();
+        }
         if (!word.equals("go")) mayJoin.countDown();
     }
 
@@ -99,10 +105,16 @@ final class Member implements ConsumerRebalanceListener {
                 if (commitMode.equals("count")) count();
                 else if (deal() && commitMode.equals("batch")) commit(due(positions.keySet()));
             }
+            if (ending) return;
             leave();
         } catch (Exception e) {
+            if (ending) return;
             tell("error", "what", e.toString());
             throw e;
+        } finally {
+            // A consumer that stays open keeps a core busy once its cluster is gone.
+            ending = true;
+            consumer.close(Duration.ZERO);
         }
         tell("left");
     }
@@ -155,7 +167,7 @@ final class Member implements ConsumerRebalanceListener {
     }
 
     private boolean commit(Map<TopicPartition, Long> offsets) {
-        if (offsets.isEmpty() || commitMode.equals("auto")) return true;
+        if (offsets.isEmpty() || commitMode.equals("auto") || ending) return true;
         Map<TopicPartition, OffsetAndMetadata> asked = new HashMap<>();
         Map<Object, Object> told = new TreeMap<>();
         offsets.forEach((at, offset) -> {
