@@ -251,6 +251,8 @@ public enum Mutant: String, CaseIterable, Sendable {
     case forwardedBatchRepeated
     /// The node that serves a forwarded request takes its client for anonymous.
     case forwardedPrincipalLost
+    /// After a pause, a node forwards requests that their clients have repeated through another node.
+    case forwardedAfterPause
     /// In the simulator: a paused node never learns that a client has disconnected.
     case disconnectLostWhilePaused
     /// In the simulator: the checkers compare replicas of deleted partitions.

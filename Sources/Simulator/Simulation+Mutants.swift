@@ -16,7 +16,7 @@ extension Simulation {
         // `SlowDiskTests` and `ErasureTests` catch these.
         case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
         // `SingleAddressTests` catches these.
-        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost: false
+        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost, .forwardedAfterPause: false
         // `LeaseTests` and `CatchUpTests` catch these.
         case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
         // Scripted regression tests catch these.

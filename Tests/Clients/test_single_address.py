@@ -198,14 +198,16 @@ def test_a_node_that_was_paused_does_not_forward_an_old_request(tmp_path: pathli
         with Wire(cluster.host, ports[0]) as client, Wire(cluster.host, ports[1]) as repeating:
             assert client.commit("late", topic, {0: 1}) == [0]
             cluster.pause(cluster.nodes[0])
-            client.send(8, 2, Wire.commit_body("late", topic, {0: 2}))
-            # Longer than a node may be paused before it distrusts its connections.
-            time.sleep(3.5)
-            assert repeating.commit("late", topic, {0: 3}) == [0]
-            cluster.resume(cluster.nodes[0])
-            is_closed = client.closed_within(10)
+            with Wire(cluster.host, ports[0]) as newcomer:
+                for late in (client, newcomer):
+                    late.send(8, 2, Wire.commit_body("late", topic, {0: 2}))
+                # Longer than a node may be paused before it distrusts its connections.
+                time.sleep(3.5)
+                assert repeating.commit("late", topic, {0: 3}) == [0]
+                cluster.resume(cluster.nodes[0])
+                closed = [late.closed_within(10) for late in (client, newcomer)]
             assert repeating.committed("late", topic, [0])[0][0] == 3
-            assert is_closed
+            assert closed == [True, True]
     finally:
         cluster.end()
 

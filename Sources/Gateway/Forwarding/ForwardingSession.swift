@@ -36,7 +36,10 @@ final class ForwardingSession {
     }
 
     /// Whether the node has been paused since the client connected.
-    var wasPaused: Bool { forwarder.shared.pauses.wasPaused(since: openedAt, at: forwarder.runtime.environment.clock.now) }
+    var wasPaused: Bool {
+        forwarder.shared.mutant != .forwardedAfterPause
+            && forwarder.shared.pauses.mayHaveDelayed(connectionAcceptedAt: openedAt, at: forwarder.runtime.environment.clock.now)
+    }
 
     // MARK: - Channels
 

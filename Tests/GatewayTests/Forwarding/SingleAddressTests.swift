@@ -14,45 +14,6 @@ import Testing
 
 @testable import Gateway
 
-/// Three nodes whose listener is a single-address listener. The topic `wide` has one partition on all nodes, and `narrow` has one partition
-/// on each node.
-private final class SingleAddressCluster {
-    let cluster: ClusterFixture
-
-    init(mutant: Mutant? = nil, hasACLs: Bool = false, requestMemory: Int? = nil) throws {
-        cluster = try ClusterFixture(nodes: 3) { configuration in
-            configuration.settings["single.address.listeners"] = "plaintext"
-            configuration.settings["group.initial.rebalance.delay.ms"] = "0"
-            configuration.mutant = mutant
-            if let requestMemory { configuration.limits.connections.nodeRequestBytesInFlightMax = requestMemory }
-            var authorization = Authorizer.Settings()
-            authorization.superUsers = [Name("\(Principal.anonymous)")]
-            configuration.authorization = hasACLs ? authorization : nil
-        }
-        var request = CreateTopicsRequest.with { $0.timeoutMs = 5000 }
-        request.topics = [
-            .with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("wide", 1, 3) },
-            .with {
-                ($0.name, $0.numPartitions, $0.replicationFactor) = ("narrow", -1, -1)
-                $0.assignments = (0..<3 as Range<Int32>).map { index in .with { ($0.partitionIndex, $0.brokerIds) = (index, [index + 1]) } }
-            },
-        ]
-        #expect(try connect(to: 1).send(request, version: 7).topics.map(\.errorCode) == [.none, .none])
-        try cluster.advance(by: .milliseconds(200))
-    }
-
-    func connect(to node: Int32) throws -> ClusterConnection { try ClusterConnection(to: node, of: cluster) }
-
-    /// The leader of `wide` or the coordinator of all groups, and another node.
-    func roles(ofGroups: Bool = false) throws -> (leader: Int32, entry: Int32) {
-        let gateway = try #require(cluster.members.values.first).node.gateway
-        let image = gateway.metadata.current
-        let group = try #require(ofGroups ? image.shards?.group(for: "g") : image.topics["wide"]?.partitions[0].group)
-        let leader = try #require(gateway.leaders.leader(of: group)).node.rawValue
-        return (leader, leader % 3 + 1)
-    }
-}
-
 private func produce(_ topic: String, _ partitions: [Int32] = [0], acks: Int16 = -1, sequence: Int32? = nil, bytes: Int = 10) throws
     -> ProduceRequest
 {
@@ -122,6 +83,19 @@ extension FetchResponse {
             let resources = try client.send(ListConfigResourcesRequest.with { $0.resourceTypes = [4] }, version: 1).configResources
             #expect(resources.map(\.resourceName) == ["\(broker)"])
         }
+    }
+
+    @Test(arguments: [10, 1100])
+    func groupsAreListedInOrderWhetherTheCoreOrAWorkerSortsThem(count: Int) throws {
+        let nodes = try SingleAddressCluster()
+        let client = try nodes.connect(to: nodes.roles(ofGroups: true).leader)
+        let names = (0..<count).map { "group-\($0)" }
+        for name in names {
+            var request = commit(1)
+            request.groupId = name
+            try #require(try client.send(request, version: 8).topics[0].partitions[0].errorCode == .none)
+        }
+        #expect(try client.send(ListGroupsRequest(), version: 4).groups.map(\.groupId) == names.sorted())
     }
 
     @Test func aLongPollEndsWhenALocalOrARemotePartitionHasRecords() throws {
@@ -383,24 +357,32 @@ extension FetchResponse {
         #expect(client.output.closes == [true])
     }
 
-    @Test(arguments: [true, false])
-    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(isReadBeforePause: Bool) throws {
-        let nodes = try SingleAddressCluster()
+    enum LateRequest: CaseIterable { case readBeforePause, sentDuringPause, connectedDuringPause }
+
+    @Test(arguments: LateRequest.allCases, [nil, Mutant.forwardedAfterPause])
+    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(late: LateRequest, mutant: Mutant?) throws {
+        let nodes = try SingleAddressCluster(mutant: mutant)
         let (coordinator, entry) = try nodes.roles(ofGroups: true)
-        let client = try nodes.connect(to: entry)
+        var client = try nodes.connect(to: entry)
         #expect(try client.send(commit(1), version: 8).topics[0].partitions[0].errorCode == .none)
-        if isReadBeforePause { try client.submit(commit(2), version: 8) }
+        if late == .readBeforePause { try client.submit(commit(2), version: 8) }
         nodes.cluster.paused = [entry]
         try nodes.cluster.advance(by: .seconds(4))
         #expect(try nodes.connect(to: coordinator).send(commit(3), version: 8).topics[0].partitions[0].errorCode == .none)
         nodes.cluster.paused = []
-        if !isReadBeforePause { try client.submit(commit(2), version: 8) }
+        if late == .connectedDuringPause {
+            // The node takes the connection from the kernel's queue only after its first heartbeat.
+            try nodes.cluster.advance(by: .milliseconds(200))
+            client = try nodes.connect(to: entry)
+        }
+        if late != .readBeforePause { try client.submit(commit(2), version: 8) }
         try nodes.cluster.advance(by: .seconds(4))
-        #expect(!client.output.closes.isEmpty)
+        #expect(client.output.closes.isEmpty == (mutant != nil))
         let offsets = OffsetFetchRequest.with {
             ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitionIndexes) = ("wide", [0]) }])
         }
-        #expect(try nodes.connect(to: entry).send(offsets, version: 7).topics[0].partitions[0].committedOffset == 3)
+        let committed = try nodes.connect(to: entry).send(offsets, version: 7).topics[0].partitions[0].committedOffset
+        #expect(committed == (mutant == nil ? 3 : 2))
     }
 
     /// Makes the client the only member of `g`.
