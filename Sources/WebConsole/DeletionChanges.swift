@@ -34,8 +34,8 @@ struct RecordDeletionChange: ConsoleChange, Encodable {
         await deletion.apply(client)
         let done = deletion.partitions.filter { $0.error == nil }.map { "\($0.place) before offset \($0.before)" }
         let listed = done.prefix(5).joined(separator: ", ") + (done.count > 5 ? " and \(done.count - 5) more partitions" : "")
-        guard let cause = deletion.failures.first?.error else { return "deleted the records of \(listed)" }
-        guard !done.isEmpty else { throw ConsoleProblem(.badRequest, cause) }
+        guard let error = deletion.firstError, let cause = deletion.failures.first?.error else { return "deleted the records of \(listed)" }
+        guard !done.isEmpty else { throw ConsoleProblem(ConsoleProblem(error).status, cause) }
         throw PartialChange(done: "deleted the records of \(listed)", cause: "\(deletion.failures.count) failed: \(cause)")
     }
 }

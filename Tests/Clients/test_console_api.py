@@ -160,7 +160,7 @@ def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Call
     everything = {**root.get("delete-records-preview", name="t"), "group": "g", "plan": [], "user": "root", "password": "x", "isNew": False}
     everything |= {"rule": rule, "rules": [rule], "entity": {"parts": [{"type": "user"}]}, "values": {"producer_byte_rate": "1"}}
     for change in CHANGES:
-        assert "AUTHORIZATION_FAILED" in alice.call(change, everything, status=400 if change == "delete-records" else 403), change
+        assert "AUTHORIZATION_FAILED" in alice.call(change, everything, status=403), change
     node.martlet("acls", "add", "alice", "--deny", "read", "--topic", "t", "--host", "127.0.0.2")
     assert "depend on the client's address" in alice.call("records?name=t", status=403)
     assert "records" not in alice.get("topic", name="t", **{"from": "live"})

@@ -33,6 +33,8 @@ package struct RecordDeletion: Sendable {
 
     /// Sorted by topic and partition.
     package private(set) var partitions: [Partition] = []
+    /// The error of the first of ``failures``.
+    package private(set) var firstError: KafkaClientError?
 
     /// The partitions in which ``apply(_:)`` failed.
     package var failures: [Partition] { partitions.filter { $0.error != nil } }
@@ -104,6 +106,7 @@ package struct RecordDeletion: Sendable {
             switch row.before > row.start ? results[row.place] ?? unsent : .success(row.start) {
             case .success(let start): partitions[index].newStart = start
             case .failure(let error):
+                firstError = firstError ?? error
                 partitions[index].error = "\(error)" + (error.isRetriable ? "; the records may be deleted anyway" : "")
             }
         }
