@@ -5,7 +5,7 @@ package import KafkaProtocol
 
 // A group that is not in the image counts as classic, because a classic group has members before its first generation is logged.
 extension ConsumerGroups {
-    /// This shard's part of ListGroups, sorted by name. An empty filter matches all groups. Filters ignore case, as in Kafka.
+    /// This shard's part of ListGroups, in no defined order. An empty filter matches all groups. Filters ignore case, as in Kafka.
     package func list(
         states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>, _ decision: inout GroupDecision
     ) {
@@ -22,7 +22,6 @@ extension ConsumerGroups {
             }
         }
         for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
-        groups.sort { Name($0.groupId) < Name($1.groupId) }
         decision.answer(reply, groups)
     }
 

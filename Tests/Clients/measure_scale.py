@@ -3,7 +3,7 @@
 Every partition has three replicas and one record. Every group has five committed offsets. The steps run in this order, all of them by default:
 
 - rest: processor time, anonymous memory and descriptors of the busiest node, with no clients. Then, for as long again, the longest heartbeat.
-- pages: Metadata of all topics, /metrics, `cluster status` and the console's pages. `stall_ms` is the longest that another client waited meanwhile.
+- pages: Metadata of all topics, ListGroups, /metrics, `cluster status` and the console's pages. `stall_ms` is the longest that another client waited meanwhile.
 - kill: the time until all partitions have leaders after SIGKILL, the cost of running without that node, its restart, and the return of its leaderships.
 - stop: the same with SIGTERM, and the time that the node takes to stop.
 """
@@ -158,9 +158,14 @@ def pages(cluster: Cluster) -> None:
         assert status == 200, text
         return text
 
+    def list_groups() -> bytes:
+        with Wire(node.host, node.port, PATIENCE) as wire:
+            return wire.call(16, 0, b"").data
+
     api = Api(node)
     requests: dict[str, Callable[[], str | bytes]] = {
         "Metadata": lambda: metadata(node),
+        "ListGroups": list_groups,
         "/metrics": metrics,
         "cluster status": lambda: node.martlet("cluster", "status"),
         "console: cluster": lambda: api.call("cluster"),

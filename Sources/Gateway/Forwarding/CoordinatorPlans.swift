@@ -11,6 +11,7 @@ struct CoordinatorPlans {
 
     let request: Request
     let metadata: MetadataImage
+    let workers: RequestWorkers
 
     private func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
 
@@ -22,6 +23,22 @@ struct CoordinatorPlans {
     /// The code that stands for a response with an error for each partition.
     private static func code(of codes: [ErrorCode]) -> ErrorCode {
         codes.contains(.notCoordinator) ? .notCoordinator : codes.first { !$0.isNone } ?? .none
+    }
+
+    /// Joins the lists of all nodes. Two of them may list a shard whose leadership is moving.
+    private func list<Message>(
+        _ message: Message, from nodes: [NodeID], code: WritableKeyPath<Message.Response, ErrorCode>
+    ) -> Whole<Message> where Message.Response: NameListResponse {
+        var plan = Whole<Message>.gathered(message, from: nodes) {
+            .with { $0[keyPath: code] = .coordinatorNotAvailable }
+        } merge: { responses in
+            if let failed = responses.first(where: { !$0[keyPath: code].isNone }) { return failed }
+            var merged = responses[0]
+            merged.entries = responses.flatMap(\.entries)
+            return merged
+        }
+        plan.respond = { [workers] request, response in response.sendSorted(to: request, on: workers) }
+        return plan
     }
 
     // MARK: - Members
@@ -153,15 +170,7 @@ struct CoordinatorPlans {
     }
 
     func listGroups(_ message: ListGroupsRequest, from nodes: [NodeID]) -> Whole<ListGroupsRequest>? {
-        .gathered(message, from: nodes) {
-            .with { $0.errorCode = .coordinatorNotAvailable }
-        } merge: { responses in
-            if let failed = responses.first(where: { !$0.errorCode.isNone }) { return failed }
-            // Two nodes may list a shard whose leadership is moving.
-            var seen: Set<Name> = []
-            let groups = responses.flatMap(\.groups).filter { seen.insert(Name($0.groupId)).inserted }
-            return .with { $0.groups = groups.sorted { $0.groupId < $1.groupId } }
-        }
+        list(message, from: nodes, code: \.errorCode)
     }
 
     // MARK: - Transactions
@@ -198,14 +207,6 @@ struct CoordinatorPlans {
     }
 
     func listTransactions(_ message: ListTransactionsRequest, from nodes: [NodeID]) -> Whole<ListTransactionsRequest>? {
-        .gathered(message, from: nodes) {
-            .with { $0.errorCode = .coordinatorNotAvailable }
-        } merge: { responses in
-            if let failed = responses.first(where: { !$0.errorCode.isNone }) { return failed }
-            var (merged, seen) = (responses[0], Set<Name>())
-            merged.transactionStates = responses.flatMap(\.transactionStates).filter { seen.insert(Name($0.transactionalId)).inserted }
-            merged.transactionStates.sort { $0.transactionalId < $1.transactionalId }
-            return merged
-        }
+        list(message, from: nodes, code: \.errorCode)
     }
 }

@@ -10,10 +10,15 @@ final class Forwarder {
     let shared: GatewayShared
     let cluster: ClusterState
     let links: ForwardingLinks
+    private let workers: RequestWorkers
     private let decodingLimits: DecodingLimits
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, links: ForwardingLinks, decodingLimits: DecodingLimits) {
-        (self.runtime, self.shared, self.cluster, self.links, self.decodingLimits) = (runtime, shared, cluster, links, decodingLimits)
+    init(
+        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
+        decodingLimits: DecodingLimits
+    ) {
+        (self.runtime, self.shared, self.cluster, self.links) = (runtime, shared, cluster, links)
+        (self.workers, self.decodingLimits) = (workers, decodingLimits)
     }
 
     /// The node that serves a destination now; nil if none is known.
@@ -39,7 +44,7 @@ final class Forwarder {
             return true
         }
         let partitions = PartitionPlans(request: request, metadata: cluster.metadata, shared: shared)
-        let coordinators = CoordinatorPlans(request: request, metadata: cluster.metadata)
+        let coordinators = CoordinatorPlans(request: request, metadata: cluster.metadata, workers: workers)
         func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
             self.start(request, in: session, makePlan)
         }

@@ -74,7 +74,8 @@ extension Route {
         Route { EndTxnHandler(coordinatorClient: $0.coordinatorClient) },
         Route {
             ListTransactionsHandler(
-                runtime: $0.runtime, cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+                runtime: $0.runtime, cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient,
+                workers: $0.workers)
         },
         Route {
             TxnOffsetCommitHandler(

@@ -15,9 +15,6 @@ struct ListGroupsHandler: RequestHandler {
     let coordinatorClient: CoordinatorClient
     let workers: RequestWorkers
 
-    /// A worker thread sorts and encodes a longer list.
-    private static let inlineGroupsMax = 5000
-
     private typealias Listed = ListGroupsResponse.ListedGroup
 
     static func admit(_ message: inout ListGroupsRequest, for access: Access) -> Admission<ListGroupsResponse> {
@@ -43,9 +40,7 @@ struct ListGroupsHandler: RequestHandler {
             if response.errorCode != .none { response.groups = [] }
             let access = accessControl.access(of: request)
             if !access.hasOnCluster(.describe) { response.groups.removeAll { !access.shows(.group, $0.groupId) } }
-            guard response.groups.count <= Self.inlineGroupsMax else { return request.respond(response, on: workers, filling: Self.sort) }
-            Self.sort(&response)
-            request.respond(response)
+            response.sendSorted(to: request, on: workers)
         }
         for (position, shard) in shards.enumerated() {
             // Do not wait for elections: a shard without a leader has no groups to list.
@@ -53,8 +48,6 @@ struct ListGroupsHandler: RequestHandler {
             coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
-
-    @Sendable private static func sort(_ response: inout ListGroupsResponse) { response.groups.sort { $0.groupId < $1.groupId } }
 
     /// The known values in a filter. If there are none, one unknown value is kept, because an empty filter would match everything.
     private static func few(_ filter: [String], of known: Set<String>) -> [String] {

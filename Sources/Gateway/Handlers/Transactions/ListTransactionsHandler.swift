@@ -14,6 +14,7 @@ struct ListTransactionsHandler: RequestHandler {
     let cluster: ClusterState
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
+    let workers: RequestWorkers
 
     private typealias State = ListTransactionsResponse.TransactionState
 
@@ -51,8 +52,9 @@ struct ListTransactionsHandler: RequestHandler {
             if !response.errorCode.isNone { response.transactionStates = [] }
             let access = accessControl.access(of: request)
             response.transactionStates.removeAll { !access.shows(.transactionalID, $0.transactionalId) }
-            response.transactionStates.sort { $0.transactionalId < $1.transactionalId }
-            guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else { return request.respond(response) }
+            guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else {
+                return response.sendSorted(to: request, on: workers)
+            }
             respond(with: response, matching: NamePattern(text: pattern), to: request)
         }
         for (position, shard) in shards.enumerated() {
@@ -77,7 +79,7 @@ struct ListTransactionsHandler: RequestHandler {
             var response = all
             response.transactionStates = zip(all.transactionStates, matches ?? []).filter(\.1).map(\.0)
             if matches == nil { response.errorCode = .invalidRegularExpression }
-            request.respond(response)
+            response.sendSorted(to: request, on: workers)
         }
     }
 }
