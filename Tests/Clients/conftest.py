@@ -1,5 +1,6 @@
 """Fixtures: a node shared by most tests, nodes of one's own, and what is shown when a test fails."""
 
+import gc
 import os
 import pathlib
 import shutil
@@ -35,6 +36,11 @@ def pytest_sessionstart(session):
         print(subprocess.run(["kcat", "-V"], capture_output=True, text=True, check=True).stdout.splitlines()[-1])
     except RuntimeError as e:
         pytest.exit(str(e), returncode=1)
+
+
+def pytest_collection_finish() -> None:
+    """Keeps the garbage collector from scanning all libraries and tests again and again."""
+    gc.freeze()
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -13,7 +13,7 @@ from harness.node import binary
 from harness.records import fresh
 from harness.wire import Wire
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=30)
 
 SESSION = 9.0
 """Seconds. How long a silent node stays in the list, as Kafka's brokers do (broker.session.timeout.ms)."""

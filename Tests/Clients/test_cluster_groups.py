@@ -12,7 +12,7 @@ from harness.wire import Wire
 from test_cluster import finish, topic
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=45)
 
 LIBRARIES = {"confluent": True, "kafka-python": True, "sarama": False, "java": True}
 """Those whose members consume, and whether they stay in their generation. Sarama 1.22 begins a session anew when its coordinator does not answer."""

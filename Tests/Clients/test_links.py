@@ -9,7 +9,7 @@ from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=35)
 
 
 @pytest.fixture

@@ -71,7 +71,7 @@ def read_on(consumer: Consumer, count: int = PARTITIONS * COUNT) -> None:
 
 
 @pytest.mark.timeout(240)
-@pytest.mark.measures
+@pytest.mark.measures(seconds=30)
 def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_cluster):
     cluster = new_cluster()
     topic(cluster, "t", PARTITIONS)

@@ -16,7 +16,7 @@ from harness.node import Node
 from harness.records import Record, fresh
 from harness.wire import Wire
 
-pytestmark = pytest.mark.measures
+pytestmark = pytest.mark.measures(seconds=30)
 
 QUOTA = 500_000
 """Bytes a second."""

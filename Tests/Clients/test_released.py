@@ -30,7 +30,7 @@ from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
-pytestmark = [pytest.mark.computes(seconds=330), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
+pytestmark = [pytest.mark.computes(seconds=260), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 
@@ -191,7 +191,7 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
     libraries = {"confluent": ConfluentLoad, "kafka-python": KafkaPythonLoad, "java": JavaLoad}
     if release is V0_2:
         del libraries["kafka-python"]  # it costs the most processor time, which the transactional producers need here
-    loads = start_loads(cluster, list(libraries.values()))
+    loads = start_loads(cluster, list(libraries.values()), rate=100)
     with contextlib.ExitStack() as stack:
         groups = [Commits(cluster, stack.enter_context(Group(cluster, library, partitions=4, commit="count", every=0.05))) for library in libraries]
         members = [member for commits in groups for member in commits.members]

@@ -10,11 +10,23 @@ pytest() (
     return $status
 )
 
+# Prints the place for the files of tests that do not measure: in memory if there is room. Otherwise their syncs and deletions wait for each
+# other, and the speed of the disk decides how long the run takes.
+fast_temporary_directory() {
+    if [ -z "${TMPDIR:-}" ] && ! grep -q '^[^ ]* /dev/shm .*noexec' /proc/mounts &&
+        [ "$(df --output=avail --block-size=1G /dev/shm | tail -n 1)" -ge 8 ]; then
+        echo /dev/shm
+    else
+        echo "${TMPDIR:-/tmp}"
+    fi
+}
+
 # Each kind of test gets as many workers as two cores can bear without disturbing it (Tests/Clients/harness/kinds.py).
 client_steps() {
-    local by_file=(--dist=loadfile --no-loadscope-reorder)
-    step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
-    step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
+    local by_file=(--dist=loadfile --no-loadscope-reorder) fast
+    fast=$(fast_temporary_directory)
+    TMPDIR=$fast step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
+    TMPDIR=$fast step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
     step "client tests that measure" pytest measures --kind=measures --numprocesses=2 "${by_file[@]}"
     [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/behaviour"
 }

@@ -8,6 +8,7 @@ import time
 import urllib.error
 import urllib.request
 
+from harness.jvm import QUICK_START
 from harness.node import ROOT, free_ports
 from harness.waiting import DEADLINE
 
@@ -46,8 +47,7 @@ class Worker:
         """Waits until the worker takes requests."""
         settings = self.directory / "worker.properties"
         settings.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
-        small = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-Dlog4j2.level=WARN"]
-        command = ["java", *small, "-cp", f"{PLACE}/worker/*", "org.apache.kafka.connect.cli.ConnectDistributed", settings]
+        command = ["java", *QUICK_START, "-Dlog4j2.level=WARN", "-cp", f"{PLACE}/worker/*", "org.apache.kafka.connect.cli.ConnectDistributed", settings]
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
         end = time.monotonic() + timeout

@@ -20,6 +20,9 @@ from harness.waiting import DEADLINE
 RELEASES = {"java": "current", "java-2.6": "former"}
 """The names of the client's releases in tests, and where scripts/setup-clients puts them."""
 
+QUICK_START = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"]
+"""Options for a JVM that starts quickly and stays small."""
+
 
 def command(library: str, *arguments: str) -> list[str]:
     """The program around a release, as a machine that starts quickly and is small."""
@@ -28,9 +31,8 @@ def command(library: str, *arguments: str) -> list[str]:
         raise RuntimeError(f"{place}/program is missing: run scripts/setup-clients")
     # The former release's jar has an old slf4j inside, so the newer one stands before it.
     classes = [str(place / "program"), *map(str, place.glob("slf4j-api-*.jar")), f"{place}/*"]
-    small = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"]
     log = ["-Dslf4j.provider=Warnings", "-Dslf4j.internal.verbosity=WARN"]
-    return ["java", *small, *log, "-cp", ":".join(classes), "Program", *arguments]
+    return ["java", *QUICK_START, *log, "-cp", ":".join(classes), "Program", *arguments]
 
 
 class Machine:

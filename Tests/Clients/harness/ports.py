@@ -8,11 +8,10 @@ import fcntl
 import os
 import random
 import socket
-import tempfile
 from collections.abc import Sequence
 
 FIRST, END = 10000, 32768
-LOCKS = os.open(f"{tempfile.gettempdir()}/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+LOCKS = os.open(f"/tmp/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
 GIVEN: set[int] = set()
 """A process gets its own locks again and again."""
 

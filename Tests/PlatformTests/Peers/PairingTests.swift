@@ -13,14 +13,12 @@ import Testing
         for step in 0..<600 {
             _ = world.step()
             if step % 40 == 39 { world.disturb() }
-            for node in 0..<2 {
-                for lane in PeerFrame.Lane.allCases { #expect(world.open(node, lane).count <= 1, "node \(node), \(lane), seed \(seed)") }
-            }
         }
         var steps = 0
         // A node that cannot reach the other may go on trying until the other has come.
         while steps < 5000, world.step() { steps += 1 }
         #expect(steps < 5000, "they come to rest; seed \(seed)")
+        #expect(world.mostOpen == 1, "seed \(seed)")
         for lane in PeerFrame.Lane.allCases {
             #expect(world.open(0, lane).count == 1, "\(lane), seed \(seed)")
             #expect(world.open(0, lane) == world.open(1, lane), "\(lane), seed \(seed)")

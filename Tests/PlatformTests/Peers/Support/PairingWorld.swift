@@ -36,6 +36,8 @@ struct PairingWorld {
     private(set) var pauseCount = 0
     /// How often a connection was closed because nobody used it.
     private(set) var waitsInVain = 0
+    /// The most connections that a node has had open for one lane.
+    private(set) var mostOpen = 0
 
     init(seed: UInt64, reaches: [Bool]) {
         random = SeededRandom(seed: seed)
@@ -135,6 +137,8 @@ struct PairingWorld {
     }
 
     private mutating func perform(_ node: Int) {
+        var opened: [PeerFrame.Lane] = []
+        defer { for lane in opened { mostOpen = max(mostOpen, open(node, lane).count) } }
         for action in pairings[node].takeActions() {
             switch action {
             case .dial(let lane, let link):
@@ -145,6 +149,7 @@ struct PairingWorld {
                 pauseCount += 1
             case .open(let line, let lane):
                 lines[line].isOpen[node] = true
+                opened.append(lines[line].lane)
                 if lane == .control, node == 0 { lines[line].under[1].append(.chosen) }
             case .close(let line):
                 guard !lines[line].isEnded[node] else { continue }
