@@ -27,14 +27,14 @@ def topic(cluster: Cluster, name: str, partitions: int) -> None:
         assert wire.create_topic(name, partitions, replicas=3) == 0
 
 
-def start_loads(cluster: Cluster, kinds: list[type[Load]], partitions: int = 3, over_tls: bool = False, rate: int | None = None) -> list[Load]:
-    """`rate` replaces each library's own, in records a second."""
+def start_loads(cluster: Cluster, kinds: list[type[Load]], partitions: int = 3, over_tls: bool = False, rate: int = 200) -> list[Load]:
+    """`rate` is each producer's records a second. Higher ones keep two cores busy, which prolongs every test that runs beside this one."""
     loads = []
     door = (cluster.mutual_address, cluster.certificates) if over_tls else (cluster.address, None)
     for kind in kinds:
         topic(cluster, kind.__name__, partitions)
         load = kind(kind.__name__, door[0], kind.__name__, partitions, door[1])
-        load.rate = rate or load.rate
+        load.rate = rate
         loads.append(load.start())
     wait_for_progress(loads)
     return loads

@@ -1,8 +1,11 @@
 """SIGKILL under load: whatever was acknowledged is there afterwards, where it was said to be, as it was sent, and once."""
 
 import os
+import pathlib
 import random
+import tempfile
 import time
+from collections.abc import Iterator
 
 import pytest
 
@@ -22,7 +25,7 @@ from harness.load import (
     number,
     payload,
 )
-from harness.node import Node
+from harness.node import ROOT, Node
 from harness.records import Record
 from harness.waiting import DEADLINE
 from harness.wire import Wire
@@ -30,6 +33,13 @@ from harness.wire import Wire
 pytestmark = pytest.mark.computes(seconds=130)
 
 KILLS = 4
+
+
+@pytest.fixture
+def tmp_path() -> Iterator[pathlib.Path]:
+    """On the disk, where a sync takes long enough for a kill to interrupt it."""
+    with tempfile.TemporaryDirectory(dir=ROOT / ".build") as directory:
+        yield pathlib.Path(directory)
 
 
 def contents(node: Node, load: Load) -> dict[tuple[int, int], int]:
@@ -91,6 +101,8 @@ def test_what_was_acknowledged_survives_sigkill(new_node, group):
         name = kind.__name__
         Confluent(node.address).create_topic(name, partitions)
         loads.append(kind(name, node.address, name, partitions))
+        # Each check reads all records while more arrive, so the test's duration grows much faster than the rate.
+        loads[-1].rate = 200
     seen: dict[str, dict] = {load.name: {} for load in loads}
     try:
         for load in loads:
