@@ -1,5 +1,6 @@
 import Environment
 import Gateway
+import Glibc
 import KafkaProtocol
 import NIOCore
 import NetworkErrors
@@ -86,6 +87,15 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     }
 
     // MARK: ConnectionOutput
+
+    var timeSinceLastSend: Duration {
+        var time = Duration.zero
+        // On the socket's loop the future is already complete. It fails only for a closed socket, which has no more requests.
+        (context?.channel as? any SocketOptionProvider)?.getTCPInfo().assumeIsolated().whenSuccess {
+            time = .milliseconds($0.tcpi_last_data_sent)
+        }
+        return time
+    }
 
     func write(_ piece: WirePiece) {
         guard let context else { return }

@@ -5,6 +5,7 @@ package import NIOCore
 /// A socket whose peer takes only what the test lets it.
 package final class ScriptedOutput: ConnectionOutput {
     package weak var connection: Connection?
+    package var timeSinceLastSend = Duration.zero
     /// What the peer has.
     package private(set) var sent = ByteBuffer()
     package private(set) var unsent = ByteBuffer()

@@ -57,6 +57,8 @@ package final class Connection {
     private var answers = AnswerQueue()
     private(set) var memory: ConnectionMemory
     let openedAt: Instant
+    /// When the client could begin to send requests. It is earlier than `openedAt` if the connection has waited to be accepted.
+    let establishedAt: Instant
     private(set) var lastReceived: Instant
     private var clientID = KnownClientID()
     /// This connection's part of ``CoreConnections/answerBytes``.
@@ -73,7 +75,7 @@ package final class Connection {
         self.isForwarded = isForwarded
         self.coreConnections = coreConnections
         self.output = BufferedOutput(output)
-        openedAt = now
+        (openedAt, establishedAt) = (now, now + (.zero - output.timeSinceLastSend))
         lastReceived = now
         memory = ConnectionMemory(coreConnections.budget, id: id, client: .unauthenticated, isAdmitted: isForwarded)
     }

@@ -4,6 +4,9 @@ package import KafkaProtocol
 ///
 /// Events in the other direction are calls on ``Connection``: `received`, `closedByPeer`, `writabilityChanged`.
 package protocol ConnectionOutput: AnyObject {
+    /// How long ago this node last sent the client anything, its part of the TCP handshake included.
+    var timeSinceLastSend: Duration { get }
+
     /// Appends a piece to the output. It may stay buffered until ``flush()``.
     ///
     /// When more than `ConnectionLimits.answerBytesMax` bytes are unsent, the output calls ``Connection/writabilityChanged(_:)`` with
@@ -20,4 +23,9 @@ package protocol ConnectionOutput: AnyObject {
     /// - Parameter afterSending: whether the written data is sent first. If the peer does not read it, the socket stays open until it
     ///   breaks or the output times out.
     func close(afterSending: Bool)
+}
+
+extension ConnectionOutput {
+    /// An output without a socket has not waited in the kernel's queue.
+    package var timeSinceLastSend: Duration { .zero }
 }

@@ -10,7 +10,6 @@ import Replication
 final class ForwardingSession {
     unowned let forwarder: Forwarder
     private let connection: Connection
-    private let openedAt: Instant
     private(set) lazy var queues = DestinationQueues(
         forwarder, didGiveUp: { [weak self] in self?.leaveIfStranded() },
         didDrop: { [weak self] in self?.connection.close(.server("this node was paused, so the client's requests may be outdated")) })
@@ -31,14 +30,12 @@ final class ForwardingSession {
     var fullHeartbeat: ConsumerGroupHeartbeatRequest?
     var knownEnds = KnownEnds()
 
-    init(_ connection: Connection, forwarder: Forwarder) {
-        (self.connection, self.forwarder, openedAt) = (connection, forwarder, forwarder.runtime.environment.clock.now)
-    }
+    init(_ connection: Connection, forwarder: Forwarder) { (self.connection, self.forwarder) = (connection, forwarder) }
 
     /// Whether the node has been paused since the client connected.
     var wasPaused: Bool {
         forwarder.shared.mutant != .forwardedAfterPause
-            && forwarder.shared.pauses.mayHaveDelayed(connectionAcceptedAt: openedAt, at: forwarder.runtime.environment.clock.now)
+            && forwarder.shared.pauses.wasPaused(since: connection.establishedAt, at: forwarder.runtime.environment.clock.now)
     }
 
     // MARK: - Channels

@@ -6,9 +6,6 @@ import Synchronization
 /// During a pause, clients give up on their requests and repeat them through another node. Forwarding the originals afterwards would apply
 /// them twice and out of order: a late EndTxn would end the producer's next transaction.
 package final class PauseWatch: Sendable {
-    /// The kernel completes handshakes while the node is paused. A connection that is accepted this soon after a pause may be one of those.
-    private static let backlogTime = Duration.seconds(1)
-
     private let gapMax: Duration
     private let times = Mutex<(heartbeat: Instant?, resumed: Instant?)>((nil, nil))
 
@@ -22,12 +19,11 @@ package final class PauseWatch: Sendable {
         }
     }
 
-    /// Whether a connection may hold requests from a pause. Also true between the end of a pause and the next heartbeat, when other cores
-    /// may already read their sockets.
-    func mayHaveDelayed(connectionAcceptedAt accepted: Instant, at now: Instant) -> Bool {
+    /// Also true between the end of a pause and the next heartbeat, when other cores may already read their sockets.
+    func wasPaused(since start: Instant, at now: Instant) -> Bool {
         times.withLock { times in
             if let last = times.heartbeat, now - last > gapMax { return true }
-            return times.resumed.map { $0 + Self.backlogTime > accepted } ?? false
+            return times.resumed.map { $0 > start } ?? false
         }
     }
 }

@@ -1,4 +1,3 @@
-import Environment
 import KafkaMessages
 import KafkaProtocol
 

@@ -370,18 +370,21 @@ extension FetchResponse {
         try nodes.cluster.advance(by: .seconds(4))
         #expect(try nodes.connect(to: coordinator).send(commit(3), version: 8).topics[0].partitions[0].errorCode == .none)
         nodes.cluster.paused = []
+        if late == .sentDuringPause { try client.submit(commit(2), version: 8) }
+        try nodes.cluster.advance(by: .milliseconds(200))
+        let later = try nodes.connect(to: entry)
         if late == .connectedDuringPause {
-            // The node takes the connection from the kernel's queue only after its first heartbeat.
-            try nodes.cluster.advance(by: .milliseconds(200))
-            client = try nodes.connect(to: entry)
+            // The node takes the connection from the kernel's queue long after the pause.
+            try nodes.cluster.advance(by: .seconds(2))
+            client = try ClusterConnection(to: entry, of: nodes.cluster, queued: .seconds(6))
+            try client.submit(commit(2), version: 8)
         }
-        if late != .readBeforePause { try client.submit(commit(2), version: 8) }
         try nodes.cluster.advance(by: .seconds(4))
         #expect(client.output.closes.isEmpty == (mutant != nil))
         let offsets = OffsetFetchRequest.with {
             ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitionIndexes) = ("wide", [0]) }])
         }
-        let committed = try nodes.connect(to: entry).send(offsets, version: 7).topics[0].partitions[0].committedOffset
+        let committed = try later.send(offsets, version: 7).topics[0].partitions[0].committedOffset
         #expect(committed == (mutant == nil ? 3 : 2))
     }
 

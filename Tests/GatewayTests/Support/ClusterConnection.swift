@@ -16,8 +16,12 @@ final class ClusterConnection {
     private let cluster: ClusterFixture
     private let environment: NodeFixtureEnvironment
 
-    init(to node: Int32, of cluster: ClusterFixture, as principal: Principal = .anonymous, from remote: String = "198.51.100.7:4242") throws
-    {
+    /// - Parameter queued: how long the connection has waited to be accepted.
+    init(
+        to node: Int32, of cluster: ClusterFixture, as principal: Principal = .anonymous, from remote: String = "198.51.100.7:4242",
+        queued: Duration = .zero
+    ) throws {
+        output.timeSinceLastSend = queued
         let member = try #require(cluster.members[node])
         (self.cluster, environment) = (cluster, member.environment)
         connection = member.cores[0].gateway.connections.open(
