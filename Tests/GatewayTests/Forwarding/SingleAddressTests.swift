@@ -40,10 +40,6 @@ private func latest(_ topic: String) -> ListOffsetsRequest {
     .with { $0.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.timestamp = -1 }]) }] }
 }
 
-private func commit(_ offset: Int64) -> OffsetCommitRequest {
-    .with { ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitions) = ("wide", [.with { $0.committedOffset = offset }]) }]) }
-}
-
 extension ProduceResponse {
     fileprivate var offsets: [Int64] { responses.flatMap(\.partitionResponses).map(\.baseOffset) }
     fileprivate var codes: [ErrorCode] { responses.flatMap(\.partitionResponses).map(\.errorCode) }
@@ -73,7 +69,7 @@ extension FetchResponse {
             #expect(try client.send(fetch("narrow", [0, 1, 2], from: 50), version: 12).codes.allSatisfy { $0 == .offsetOutOfRange })
             #expect(try client.send(latest("narrow"), version: 7).topics[0].partitions[0].offset == round + 1)
 
-            #expect(try client.send(commit(round), version: 8).topics[0].partitions[0].errorCode == .none)
+            #expect(try client.send(OffsetCommitRequest.wide(at: round), version: 8).topics[0].partitions[0].errorCode == .none)
             let offsets = try client.send(
                 OffsetFetchRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = ("g", nil) }] }, version: 8)
             #expect(offsets.groups[0].topics[0].partitions[0].committedOffset == round)
@@ -91,7 +87,7 @@ extension FetchResponse {
         let client = try nodes.connect(to: nodes.roles(ofGroups: true).leader)
         let names = (0..<count).map { "group-\($0)" }
         for name in names {
-            var request = commit(1)
+            var request = OffsetCommitRequest.wide(at: 1)
             request.groupId = name
             try #require(try client.send(request, version: 8).topics[0].partitions[0].errorCode == .none)
         }
@@ -355,37 +351,6 @@ extension FetchResponse {
         nodes.cluster.isolated = [1]
         #expect(try client.send(try produce("narrow", [1]), version: 11).codes == [.notLeaderOrFollower])
         #expect(client.output.closes == [true])
-    }
-
-    enum LateRequest: CaseIterable { case readBeforePause, sentDuringPause, connectedDuringPause }
-
-    @Test(arguments: LateRequest.allCases, [nil, Mutant.forwardedAfterPause])
-    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(late: LateRequest, mutant: Mutant?) throws {
-        let nodes = try SingleAddressCluster(mutant: mutant)
-        let (coordinator, entry) = try nodes.roles(ofGroups: true)
-        var client = try nodes.connect(to: entry)
-        #expect(try client.send(commit(1), version: 8).topics[0].partitions[0].errorCode == .none)
-        if late == .readBeforePause { try client.submit(commit(2), version: 8) }
-        nodes.cluster.paused = [entry]
-        try nodes.cluster.advance(by: .seconds(4))
-        #expect(try nodes.connect(to: coordinator).send(commit(3), version: 8).topics[0].partitions[0].errorCode == .none)
-        nodes.cluster.paused = []
-        if late == .sentDuringPause { try client.submit(commit(2), version: 8) }
-        try nodes.cluster.advance(by: .milliseconds(200))
-        let later = try nodes.connect(to: entry)
-        if late == .connectedDuringPause {
-            // The node takes the connection from the kernel's queue long after the pause.
-            try nodes.cluster.advance(by: .seconds(2))
-            client = try ClusterConnection(to: entry, of: nodes.cluster, queued: .seconds(6))
-            try client.submit(commit(2), version: 8)
-        }
-        try nodes.cluster.advance(by: .seconds(4))
-        #expect(client.output.closes.isEmpty == (mutant != nil))
-        let offsets = OffsetFetchRequest.with {
-            ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitionIndexes) = ("wide", [0]) }])
-        }
-        let committed = try later.send(offsets, version: 7).topics[0].partitions[0].committedOffset
-        #expect(committed == (mutant == nil ? 3 : 2))
     }
 
     /// Makes the client the only member of `g`.

@@ -46,3 +46,10 @@ final class SingleAddressCluster {
         return (leader, leader % 3 + 1)
     }
 }
+
+extension OffsetCommitRequest {
+    /// A commit of the group `g` for the partition of `wide`.
+    static func wide(at offset: Int64) -> Self {
+        .with { ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitions) = ("wide", [.with { $0.committedOffset = offset }]) }]) }
+    }
+}
