@@ -12,6 +12,7 @@ from collections.abc import Sequence
 
 FIRST, END = 10000, 32768
 LOCKS = os.open(f"/tmp/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+"""Not in TMPDIR, which differs between the kinds of tests."""
 GIVEN: set[int] = set()
 """A process gets its own locks again and again."""
 
