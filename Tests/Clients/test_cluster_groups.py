@@ -1,18 +1,21 @@
 """Consumer groups on three real nodes: whoever dies, every record is dealt with, and nobody loses a partition."""
 
+import contextlib
 import time
 
 import pytest
 
+from harness.batches import batch
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad
 from harness.members import Group
 from harness.records import fresh
+from harness.waiting import until
 from harness.wire import Wire
 from test_cluster import finish, topic
 from test_kill import wait_for_progress
 
-pytestmark = pytest.mark.measures(seconds=45)
+pytestmark = pytest.mark.measures(seconds=60)
 
 LIBRARIES = {"confluent": True, "kafka-python": True, "sarama": False, "java": True}
 """Those whose members consume, and whether they stay in their generation. Sarama 1.22 begins a session anew when its coordinator does not answer."""
@@ -77,6 +80,30 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
                 member.end()
         for load in loads:
             load.stopping.set()
+
+
+def test_members_with_nothing_to_commit_find_the_new_coordinator(new_cluster):
+    """Only their heartbeats show that the coordinator has died, and the dead node does not return."""
+    cluster = new_cluster()
+    victim = cluster.nodes[0]
+    with contextlib.ExitStack() as stack:
+        groups = [stack.enter_context(Group(cluster, library, partitions=1, commit="batch", heartbeat_ms=500)) for library in LIBRARIES]
+        for group in groups:
+            while cluster.coordinator(group.name) is not victim:
+                group.name = fresh("g")
+            group.working(1)
+        victim.kill()
+        # Sarama 1.26.2 and later forget a coordinator when Metadata no longer lists it.
+        with Wire(cluster.host, cluster.port) as wire:
+            until("Metadata leaves out the dead node", lambda: len(wire.metadata([])["brokers"]) == 2)
+        for group in groups:
+            if not LIBRARIES[group.library]:
+                group.members[0].wait("revoked")
+            leader = cluster.leader(group.topic, 0)
+            with Wire(leader.host, leader.port) as wire:
+                assert wire.produce(group.topic, 0, batch([b"x"])) == (0, 0)
+        for group in groups:
+            group.wait_for(f"committed by {group.library}", lambda: committed(cluster, group) == {0: 1})
 
 
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):

@@ -155,7 +155,12 @@ func groupMember() {
 	tell("ready", nil)
 	<-mayJoin
 	tell("joining", nil)
-	group, err := sarama.NewConsumerGroup(strings.Split(o.Bootstrap, ","), o.Group, configured(o))
+	client, err := sarama.NewClient(strings.Split(o.Bootstrap, ","), configured(o))
+	if err != nil {
+		fail(err)
+	}
+	defer client.Close()
+	group, err := sarama.NewConsumerGroupFromClient(o.Group, client)
 	if err != nil {
 		fail(err)
 	}
@@ -178,6 +183,10 @@ func groupMember() {
 		if err := group.Consume(ctx, []string{o.Topic}, m); err != nil && ctx.Err() == nil {
 			tell("error", facts{"what": err.Error()})
 			time.Sleep(100 * time.Millisecond)
+			// Before 1.26.2, Sarama keeps dialling a dead coordinator unless it has offsets to commit.
+			if err := client.RefreshCoordinator(o.Group); err != nil {
+				tell("error", facts{"what": err.Error()})
+			}
 		}
 	}
 	if err := group.Close(); err != nil {
