@@ -179,6 +179,13 @@ def test_has_no_tool(tool): pass"""
     ]
 
 
+def test_a_long_reason_keeps_its_later_lines(tmp_path: Path) -> None:
+    source = 'pytestmark = pytest.mark.sleeps\ndef test_fails(): raise ValueError("\\n".join(["summary", "a" * 600, "the cause"]))'
+    run_pytest(tmp_path, source, "--junit-xml=python.xml")
+    lines = [line.strip() for line in end_of_run(tmp_path, "step python junit count python.xml")]
+    assert lines[3:7] == ["at test_sample.py:3", "ValueError: summary", "a" * 294, "the cause"]
+
+
 @pytest.mark.parametrize("count", [1, 30, 500])
 def test_the_list_of_failures_fits_into_the_lines_that_ci_keeps(tmp_path: Path, count: int) -> None:
     message = "&#10;".join(["x" * 1000] * 30)

@@ -14,6 +14,8 @@ import xml.etree.ElementTree as xml
 FAILURE_LINES = 100
 """CI keeps the last 150 lines of the output. The times and the counts take about 30 of them."""
 REASON_LINES, LINE_LENGTH = 16, 300
+SHORTENED = "full report in element text]"
+"""pytest ends a message with this when it has cut it. The whole message is then in the traceback, in the lines that start with E."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,7 +52,10 @@ def slowest(reports: list[str]) -> str:
 def reason(problem: xml.Element) -> list[str]:
     """The message, after the places in pytest's traceback. Swift Testing writes only a message."""
     places = re.findall(r"^(\S+\.py:\d+):", problem.text or "", re.MULTILINE)
-    return [*([f"at {' > '.join(places[:8])}"] if places else []), *(problem.get("message") or problem.text or "").splitlines()]
+    message = (problem.get("message") or problem.text or "").splitlines()
+    if message and message[-1].endswith(SHORTENED):
+        message = re.findall(r"^E +(.*)", problem.text or "", re.MULTILINE) or message
+    return [*([f"at {' > '.join(places[:8])}"] if places else []), *message]
 
 
 def failed_tests(report: pathlib.Path) -> list[Failure]:
