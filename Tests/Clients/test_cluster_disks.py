@@ -111,9 +111,9 @@ def test_a_full_disk_of_one_node_stops_only_what_it_leads(new_cluster, small_dis
     cluster.start()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad])
     topic(cluster, "full", 3)
-    partition = next(p["index"] for p in cluster.partitions("full") if p["leader"] != 1)
+    partition = next(p["index"] for p in cluster.partitions("full") if p["replicas"][0] != 1)
     count = SIZE_MB * 256
-    acknowledged, errors = produce(cluster, "full", count, 60, partition)
+    acknowledged, errors = produce(cluster, "full", count, 60, partition, idempotent=True)
     assert sorted(acknowledged) == list(range(count)) and not errors
     assert "below the reserve" in small.log.read_text()
     assert len(read_all(cluster, "full", count - 1, partition)) == count
@@ -132,7 +132,7 @@ def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     cluster = new_cluster()
     topic(cluster, "large", 1)
     count = 75_000  # 300 MB
-    acknowledged, errors = produce(cluster, "large", count, 60)
+    acknowledged, errors = produce(cluster, "large", count, 60, idempotent=True)
     assert len(acknowledged) == count and not errors
     first, second, third = cluster.nodes
     third.kill()

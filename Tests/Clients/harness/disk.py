@@ -11,8 +11,11 @@ OWN_BOOKS_MB = 81
 """What btrfs keeps of such a disk for itself."""
 
 
-def produce(node, topic: str, count: int, timeout_s: float, partition: int = 0) -> tuple[list[int], set[str]]:
-    """Sends up to `count` records of 4 kB. Returns the offsets acknowledged, and the errors."""
+def produce(node, topic: str, count: int, timeout_s: float, partition: int = 0, idempotent: bool = False) -> tuple[list[int], set[str]]:
+    """Sends up to `count` records of 4 kB. Returns the offsets acknowledged, and the errors.
+
+    Unless the producer is idempotent, a leader change duplicates the records in flight.
+    """
     offsets: list[int] = []
     errors: set[str] = set()
 
@@ -22,7 +25,7 @@ def produce(node, topic: str, count: int, timeout_s: float, partition: int = 0) 
         else:
             offsets.append(message.offset())
 
-    producer = Producer({"bootstrap.servers": node.address, "acks": "all", "message.timeout.ms": int(timeout_s * 1000)})
+    producer = Producer({"bootstrap.servers": node.address, "acks": "all", "enable.idempotence": idempotent, "message.timeout.ms": int(timeout_s * 1000)})
     for number in range(count):
         while True:
             try:
