@@ -1,6 +1,7 @@
 """Kafka Connect and Debezium, whose configuration, offsets and change-data topics are compacted, and whose sources write exactly once."""
 
 import json
+import os
 import pathlib
 import signal
 import threading
@@ -171,6 +172,7 @@ class Numbers:
     def pause_in_transaction(self, worker: Worker) -> bool:
         """Pauses the worker. It stays paused only if it has written records to `intervals` in a transaction that it has not asked to commit."""
         worker.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, worker.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         has_records = len(self.there("intervals", "read_uncommitted")) > len(self.there("intervals"))
         # This comes last, so that a commit that was in flight has reached the coordinator.
         told = parsed(self.cluster, "transactions", "list", "--open", "--output", "json")

@@ -1,5 +1,6 @@
 """Several real nodes that form a cluster, as child processes on loopback."""
 
+import os
 import pathlib
 import signal
 import subprocess
@@ -161,6 +162,8 @@ class Cluster:
     def pause(self, node: Node) -> None:
         """SIGSTOP: the process stands still, its connections stay."""
         node.process.send_signal(signal.SIGSTOP)
+        # The signal is asynchronous: until all its threads have stopped, the node may still serve a request.
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self, node: Node) -> None:
         node.process.send_signal(signal.SIGCONT)
