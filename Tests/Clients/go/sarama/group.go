@@ -183,7 +183,7 @@ func groupMember() {
 		if err := group.Consume(ctx, []string{o.Topic}, m); err != nil && ctx.Err() == nil {
 			tell("error", facts{"what": err.Error()})
 			time.Sleep(100 * time.Millisecond)
-			// Before 1.26.2, Sarama keeps dialling a dead coordinator unless it has offsets to commit.
+			// Before 1.26.2, Sarama retries a dead coordinator for ever unless it has offsets to commit.
 			if err := client.RefreshCoordinator(o.Group); err != nil {
 				tell("error", facts{"what": err.Error()})
 			}
