@@ -114,8 +114,9 @@ def test_a_node_joins_another_leaves_and_clients_go_on(new_cluster):
     command = [binary(), "cluster", "remove-node", "1", "--bootstrap", cluster.nodes[1].address]
     done = subprocess.run(command, capture_output=True, text=True, timeout=400)
     assert done.returncode == 0, done.stderr
-    for load in loads:
-        assert all(1 not in p["replicas"] and 4 in p["replicas"] for p in cluster.partitions(load.topic))
+    with Wire(cluster.nodes[1].host, cluster.nodes[1].port) as wire:
+        for moved in wire.metadata([load.topic for load in loads])["topics"]:
+            assert moved["partitions"] and all(1 not in p["replicas"] and 4 in p["replicas"] for p in moved["partitions"])
     wait_for_progress(loads)
     assert first.stop() == 0
     cluster.nodes.remove(first)

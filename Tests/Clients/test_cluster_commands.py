@@ -113,7 +113,7 @@ def test_other_tools_move_partitions_call_moves_off_and_elect_leaders(new_cluste
     assert admin.alter_partition_reassignments({first: [4, 2, 3]}) == {first: None}
     settled(first, [4, 2, 3])
     admin.elect_leaders(0, {first.topic: [first.partition]})
-    assert leaders(cluster, first.topic)[first.partition] == 4
+    until("node 4 leads the moved partition", lambda: leaders(cluster, first.topic)[first.partition] == 4)
 
     # To a node that is gone nothing can move: the move stays under way until it is called off.
     before = replicas(second)

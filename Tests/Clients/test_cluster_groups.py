@@ -5,11 +5,11 @@ import time
 
 import pytest
 
-from harness.batches import batch
+from adapters.confluent import Confluent
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad
 from harness.members import Group
-from harness.records import fresh
+from harness.records import Record, fresh
 from harness.waiting import until
 from harness.wire import Wire
 from test_cluster import finish, topic
@@ -83,7 +83,7 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
 
 
 def test_members_with_nothing_to_commit_find_the_new_coordinator(new_cluster):
-    """Only their heartbeats show that the coordinator has died, and the dead node does not return."""
+    """An idle member learns of its coordinator's death only from a failed heartbeat. The dead node does not return."""
     cluster = new_cluster()
     victim = cluster.nodes[0]
     with contextlib.ExitStack() as stack:
@@ -92,23 +92,20 @@ def test_members_with_nothing_to_commit_find_the_new_coordinator(new_cluster):
             while cluster.coordinator(group.name) is not victim:
                 group.name = fresh("g")
             group.working(1)
+        until("the victim coordinates all groups", lambda: all(cluster.coordinator(g.name) is victim and g.members[0].owned() for g in groups))
+        (sarama,) = (group.members[0] for group in groups if group.library == "sarama")
+        sessions = len(sarama.all("revoked"))
         victim.kill()
-        # Sarama 1.26.2 and later forget a coordinator when Metadata no longer lists it.
-        with Wire(cluster.host, cluster.port) as wire:
-            until("Metadata leaves out the dead node", lambda: len(wire.metadata([])["brokers"]) == 2)
+        until("Sarama's session ends", lambda: len(sarama.all("revoked")) > sessions)
         for group in groups:
-            if not LIBRARIES[group.library]:
-                group.members[0].wait("revoked")
-            leader = cluster.leader(group.topic, 0)
-            with Wire(leader.host, leader.port) as wire:
-                assert wire.produce(group.topic, 0, batch([b"x"])) == (0, 0)
+            Confluent(cluster.address).produce(group.topic, 0, [Record(b"x")], idempotent=True)
         for group in groups:
             group.wait_for(f"committed by {group.library}", lambda: committed(cluster, group) == {0: 1})
 
 
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
     """Not that there is nobody: a client would come back only after its back-off, which is longer than an election."""
-    cluster = new_cluster()
+    cluster = new_cluster(config={"limits.groups.election-wait-max-ms": 10_000})
     topic(cluster, "t", 3)
     groups = [f"g{n}" for n in range(12)]
     for victim in cluster.nodes:

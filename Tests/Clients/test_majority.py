@@ -13,10 +13,12 @@ from kafka.errors import KafkaError
 from adapters.confluent import Confluent
 from adapters.kafkapython import KafkaPython
 from adapters.kcat import Kcat
+from harness.admin import read
 from harness.batches import batch
 from harness.cluster import Cluster, is_well
 from harness.node import Node, binary
 from harness.records import Record
+from harness.waiting import until
 from harness.wire import Wire
 from test_cluster import topic
 
@@ -196,6 +198,11 @@ def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluste
         assert len(Confluent(cluster.address).consume("single", partition, 0, COUNT)) == COUNT
 
 
+def lags(node: Node) -> list[int]:
+    """The lags of the followers that are behind this node."""
+    return [follower["lag"] for group in read(node, "/debug/raft?all")["groups"] for follower in group.get("followers", []) if follower["lag"]]
+
+
 def fill_and_commit(cluster: Cluster) -> None:
     """A topic `t` with records, and an offset that a group `g` has committed for it."""
     topic(cluster, "t", PARTITIONS)
@@ -203,6 +210,8 @@ def fill_and_commit(cluster: Cluster) -> None:
     coordinator = cluster.coordinator("g")
     with Wire(coordinator.host, coordinator.port) as wire:
         assert wire.commit("g", "t", {0: 7}) == [0]
+    # A majority has acknowledged them, but the survivor need not be part of it.
+    until("no replica lags", lambda: not any(lags(node) for node in cluster.nodes))
     time.sleep(1)
 
 

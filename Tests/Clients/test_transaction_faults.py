@@ -161,6 +161,7 @@ def test_an_open_transaction_stays_visible_after_its_coordinator_dies(new_cluste
     assert producer.committed() == [b"one", b"two"]
 
 
+@pytest.mark.measures
 def test_a_deposed_coordinator_does_not_acknowledge_a_commit(new_cluster: Callable[..., Cluster]) -> None:
     """EndTxn v0 keeps the epoch, so to the deposed coordinator the second commit looks like a retry of the first."""
     cluster, name, topic = new_cluster(), fresh("id"), fresh("topic")
