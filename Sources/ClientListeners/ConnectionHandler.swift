@@ -88,6 +88,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     // MARK: ConnectionOutput
 
+    /// With TLS this is read after the handshake. A session ticket sent after the client's Finished would make an old connection look new.
     var timeSinceLastSend: Duration {
         var time = Duration.zero
         // On the socket's loop the future is already complete. It fails only for a closed socket, which has no more requests.
