@@ -49,7 +49,9 @@ class Front:
 def lives_watched(node: Node, proxy: Proxy, pace: Pace, library: str, hurried: bool) -> str:
     """A group that commits now and then, is left alone for a while, and is left. Its name."""
     timing = {"session_ms": 6000, "heartbeat_ms": 300} if hurried else {}
-    with Group(Front(node, proxy), library, partitions=4, assignor=EAGER[library], commit="batch", **timing) as group:
+    # The Java consumer closes only after its last fetch has returned. The default wait of 500 ms would use up the time allowed for leaving.
+    settings = {"fetch.max.wait.ms": 100} if library == "java" else {}
+    with Group(Front(node, proxy), library, partitions=4, assignor=EAGER[library], commit="batch", settings=settings, **timing) as group:
         a, b = group.member(), group.member()
         for m in group.members:
             m.wait("ready")

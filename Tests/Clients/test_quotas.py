@@ -11,6 +11,7 @@ from kafka import KafkaProducer
 
 from adapters.confluent import Confluent
 from adapters.java import Java, Java26
+from harness.admin import Metrics
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.records import Record, fresh
@@ -68,9 +69,12 @@ def test_who_sends_too_much_is_slowed_down(node, send):
     Confluent(node.address).create_topic(topic, 1)
     node.martlet("quotas", "set", "--client-id", client, f"producer_byte_rate={QUOTA}")
     assert seconds(lambda: send(node.address, topic, client)) >= 3
-    # Nothing was refused or sent twice, and others are as quick as ever.
+    # Nothing was refused or sent twice, and others are not throttled.
     assert Confluent(node.address).watermarks(topic, 0) == (0, COUNT)
-    assert seconds(lambda: send(node.address, topic, "another")) < 3
+    throttled = Metrics(node).values("martlet_quota_rest_seconds_total")
+    assert sum(value for labels, value in throttled if labels.get("client_id") == client) >= 3
+    send(node.address, topic, "another")
+    assert Metrics(node).values("martlet_quota_rest_seconds_total") == throttled
 
 
 def test_who_reads_too_much_is_slowed_down(node):
