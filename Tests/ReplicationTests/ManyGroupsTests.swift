@@ -104,6 +104,30 @@ import Testing
         #expect(repeated.sorted() == groups)
     }
 
+    @Test func leadershipsAreRepeatedToANodeWhoseReplicasWereRemoved() throws {
+        var limits = Limits()
+        limits.raft.groupsPerTurn = 4
+        let nodes = try cluster(3, limits)
+        let core = try #require(nodes[0].core)
+        run(nodes, turns: 2500)
+        try #require(core.announcements.unreached.isEmpty)
+
+        let remaining = WantedMembers(voters: nodes[..<2].map(\.id))
+        for _ in 0..<3 {
+            for group in groups { _ = core.steer(group, toward: remaining, renewed: []) }
+            run(nodes, turns: 50)
+        }
+        try #require(groups.allSatisfy { core.replica($0)?.raft.configuration.hasMember(on: nodes[2].id.node) == false })
+        var repeated: Set<RaftGroupID> = []
+        for _ in 0..<2500 {
+            nodes[0].turn()
+            for (to, frame) in nodes[0].world.takeSent() where to == nodes[2].id.node {
+                for case .leaders(let notes) in frame.notes { repeated.formUnion(notes.map(\.group).filter(\.isPartition)) }
+            }
+        }
+        #expect(repeated.sorted() == groups)
+    }
+
     @Test func aReportCountsEveryGroupOnceAcrossItsSlices() throws {
         let core = try #require(try cluster(3, Limits())[0].core)
         var report = ReplicationReport(countersOf: core)
