@@ -258,3 +258,32 @@ def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
     assert cluster.committed("g", "t", [0]) == {0: 7}
     fill(cluster.address, "t", first=COUNT)
     expect(Confluent(cluster.address), "t", 2 * COUNT)
+
+
+@pytest.mark.timeout(240)
+def test_a_producer_that_outlives_a_restore_shares_its_id_with_no_new_one(new_cluster):
+    """With one id, a partition would acknowledge the records of the second producer as retries of the first, and drop them."""
+    cluster = new_cluster()
+    topic(cluster, "t", 2)
+    first = cluster.nodes[0]
+    data, copy = first.directory / "data", first.directory / "copy"
+    assert first.stop() == 0
+    shutil.copytree(data, copy)
+    first.start()
+    cluster.wait_whole()
+
+    def send(producer: Producer, partition: int, value: bytes) -> int:
+        delivered = []
+        producer.produce("t", value, partition=partition, on_delivery=lambda error, message: delivered.append((error, message.offset())))
+        assert producer.flush(60) == 0 and delivered[0][0] is None, delivered
+        return delivered[0][1]
+
+    settings = {"bootstrap.servers": cluster.address, "enable.idempotence": True, "log_level": 0, "reconnect.backoff.max.ms": 500}
+    old = Producer(settings)
+    send(old, 1, b"before")
+    for node in cluster.nodes:
+        lose_disk(node)
+    copy.rename(data)
+    first.start()
+    go_on_with(first, cluster)
+    assert [send(old, 0, b"old"), send(Producer(settings), 0, b"new")] == [0, 1]

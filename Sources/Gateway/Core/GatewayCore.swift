@@ -72,7 +72,8 @@ package final class GatewayCore {
         topicCreator = TopicCreator(
             shared: shared, cluster: cluster, controllerClient: controllerClient, leaderWaits: leaderWaits, quotas: quotas)
 
-        producerIDs = ProducerIDBlock(controllerClient: controllerClient, node: shared.node, mutant: shared.mutant)
+        producerIDs = ProducerIDBlock(
+            controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.node, mutant: shared.mutant)
         transactionJoiner = TransactionJoiner(
             runtime: runtime, shared: shared, cluster: cluster, leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
         transactionalAppends = TransactionalAppends(runtime: runtime, engine: engine, transactionJoiner: transactionJoiner)

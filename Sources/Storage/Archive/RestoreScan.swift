@@ -144,7 +144,7 @@ struct RestoreScan: Sendable {
             }
             offset += 1
         }
-        // The new cluster assigns producer ids from the beginning, so forget the old producers.
+        // The new cluster has no record of the producer ids that were assigned, so forget the old producers.
         image.producers = ProducerTable()
         image.archive.isRestored = true
         return RestoredPartition(

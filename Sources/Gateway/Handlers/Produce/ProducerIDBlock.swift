@@ -4,18 +4,22 @@ import KafkaProtocol
 
 /// The producer ids that this core may assign. The controller allocates them in blocks (KIP-98), so most requests need no log entry. The
 /// rest of a block is never used after a restart.
+///
+/// No block starts below the Unix time in milliseconds. A restore or a recovery takes the metadata back in time, but producers keep running.
+/// If a new producer got the id of one of them, partitions would acknowledge its batches as retries, and drop them.
 package final class ProducerIDBlock {
     private static let size: Int64 = 1000
 
     private let controllerClient: ControllerClient
+    private let clock: any Clock
     private let node: NodeID
     private let mutant: Mutant?
     private var ids: Range<Int64> = 0..<0
     private var waiting: [(Result<Int64, ErrorCode>) -> Void] = []
     private var isAsking = false
 
-    init(controllerClient: ControllerClient, node: NodeID, mutant: Mutant?) {
-        (self.controllerClient, self.node, self.mutant) = (controllerClient, node, mutant)
+    init(controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
+        (self.controllerClient, self.clock, self.node, self.mutant) = (controllerClient, clock, node, mutant)
     }
 
     func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
@@ -34,9 +38,10 @@ package final class ProducerIDBlock {
         guard !isAsking else { return }
         isAsking = true
         let (node, mutant) = (node, mutant)
+        let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
         controllerClient.perform { image in
             // Skip 0, because some clients and tools treat it as an unset field.
-            let first = max(1, image.nextProducerID)
+            let first = max(1, lowest, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
         } done: { [weak self] result in
