@@ -118,6 +118,8 @@ public enum Mutant: String, CaseIterable, Sendable {
     case offsetsCountEarly
     /// A new leader accepts an unknown producer at any sequence number.
     case beginningAtFormerLeaderForgotten
+    /// A partition remembers only a producer's last five batches, even if a former leader has yet to respond to an earlier one.
+    case overtakenBatchForgotten
     /// A participant that was carried over into a transaction without a log record gets no marker.
     case carriedForgotten
     /// A transaction's records are written before the previous transaction's marker.

@@ -142,6 +142,19 @@ extension Simulation {
             profile.partitions = 6
             profile.producePause = .milliseconds(200)
             profile.traffic.idempotentProducers = 24
+        case .overtakenBatchForgotten:
+            // A leader replicates a batch and is cut off before it can respond. Later batches go to its successor.
+            quiet(&profile, nodes: 3)
+            profile.misfortunes = [.freeze]
+            profile.duration = .seconds(8)
+            profile.faultPause = .seconds(1)
+            profile.cutMax = .seconds(3)
+            profile.pauseMax = .seconds(3)
+            profile.syncMax = .milliseconds(20)
+            profile.partitions = 1
+            profile.producePause = .milliseconds(30)
+            profile.traffic.idempotentProducers = 16
+            profile.traffic.hasWindowPerConnection = true
         case .refusedBeginningForgotten:
             // New producers start while leaders change.
             profile.resize(to: 3)

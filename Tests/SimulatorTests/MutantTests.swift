@@ -50,7 +50,7 @@ import Testing
     /// One seed in four to ten catches these.
     @Test(arguments: [
         Mutant.conflictKept, .sessionNotRebuilt, .controllerUnconfirmed, .coordinatorUnconfirmed, .refusedBeginningForgotten,
-        .beginningAtFormerLeaderForgotten, .tombstonesGoBeforeArchive,
+        .beginningAtFormerLeaderForgotten, .tombstonesGoBeforeArchive, .overtakenBatchForgotten,
     ])
     func isCaughtWithinFiftySeeds(mutant: Mutant) { expectCaught(mutant, seeds: 50) }
 

@@ -21,6 +21,7 @@ final class PartitionState {
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
+    var batchesOfFormerLeaders = BatchesOfFormerLeaders()
     var unarchived = UnarchivedTimes()
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin

@@ -159,9 +159,9 @@ final class ScriptedCluster {
 
 extension AppendBatch {
     /// One record; from an idempotent producer if it has a sequence number.
-    static func record(sequence: Int32? = nil) throws -> AppendBatch {
+    static func record(sequence: Int32? = nil, producer: Int64 = 7) throws -> AppendBatch {
         var options = RecordBatchBuilder.Options()
-        if let sequence { (options.producerID, options.producerEpoch, options.baseSequence) = (7, 0, sequence) }
+        if let sequence { (options.producerID, options.producerEpoch, options.baseSequence) = (producer, 0, sequence) }
         var builder = RecordBatchBuilder(options)
         let timestamp = SimulatedClock.epoch
         try builder.append(key: nil, value: ByteBuffer(string: "value"), timestamp: timestamp)

@@ -21,6 +21,7 @@ final class ClusterLinks {
     var topics: [String]
     private var isAsking = false
     private var isStale = true
+    private var usesOnlyIdleLinks = false
     private var askedAt: Int64 = -1_000_000_000
 
     private static let metadataPause: Int64 = 100_000_000
@@ -76,6 +77,9 @@ final class ClusterLinks {
         isStale = true
     }
 
+    /// Schedules a metadata refresh, and keeps the cached leaders until then. Like the Java client, it avoids nodes that owe a response.
+    func refreshThroughIdleLink() { (isStale, usesOnlyIdleLinks) = (true, true) }
+
     /// Call this when a node has served a request that only the controller can serve.
     func learnController(_ node: Int) { controller = node }
 
@@ -95,6 +99,7 @@ final class ClusterLinks {
         }
         guard isStale, !isAsking, world.queue.now >= askedAt + Self.metadataPause else { return }
         guard let link = link(to: Int.random(in: 0..<links.count, using: &random), world) else { return }
+        if usesOnlyIdleLinks, link.openCount > 0 { return }
         isAsking = true
         askedAt = world.queue.now
         let request = MetadataRequest.with {

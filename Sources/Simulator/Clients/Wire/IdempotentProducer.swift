@@ -65,6 +65,7 @@ final class IdempotentProducer: SimulatedClient {
 
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...40_000_000, using: &random)) }
+        if world.profile.traffic.hasWindowPerConnection { cluster.refreshThroughIdleLink() }
         cluster.step(world, mayHangUp: !finishing)
         guard let identity else { return askIdentity(world) }
         make(identity, world)
@@ -114,7 +115,7 @@ final class IdempotentProducer: SimulatedClient {
         // Stay within the window of batches that a partition remembers, counted from the oldest unacknowledged one.
         let queue = queues[place]
         let ahead = queue.batches.first.map { queue.made - $0.ordinal } ?? 0
-        guard ahead < window, queue.batches.isEmpty || !queue.isStranger else { return }
+        guard ahead < window || world.profile.traffic.hasWindowPerConnection, queue.batches.isEmpty || !queue.isStranger else { return }
         let count = Int32.random(in: 1...Int32(world.profile.recordsMax), using: &random)
         var options = RecordBatchBuilder.Options()
         (options.producerID, options.producerEpoch, options.baseSequence) = (identity.id, identity.epoch, queue.nextSequence)
@@ -152,7 +153,6 @@ final class IdempotentProducer: SimulatedClient {
     }
 
     private func send(_ world: SimulatedWorld) {
-        let now = world.queue.now
         var byNode: [Int: [Int]] = [:]
         for (number, queue) in queues.enumerated() where !queue.batches.isEmpty {
             guard let node = cluster.leader(of: queue.place.topic, queue.place.partition)?.node else { continue }
@@ -161,8 +161,8 @@ final class IdempotentProducer: SimulatedClient {
         for (node, numbers) in byNode.sorted(by: { $0.key < $1.key }) {
             guard let link = cluster.link(to: node, world) else { continue }
             // Like real clients, put one batch per partition in each request, and keep several requests in flight.
-            for _ in 0..<window where link.openCount < 5 {
-                let sent = numbers.compactMap { take($0, now) }
+            for _ in 0..<window where link.openCount < (world.profile.traffic.hasWindowPerConnection ? window : 5) {
+                let sent = numbers.compactMap { take($0, world) }
                 guard !sent.isEmpty else { break }
                 send(sent, on: link, world)
             }
@@ -171,9 +171,11 @@ final class IdempotentProducer: SimulatedClient {
     }
 
     /// Takes the queue's oldest batch that is not in flight, unless it is backing off.
-    private func take(_ number: Int, _ now: Int64) -> Sent? {
+    private func take(_ number: Int, _ world: SimulatedWorld) -> Sent? {
         guard let place = queues[number].batches.firstIndex(where: { $0.attempt == nil }) else { return nil }
-        guard queues[number].batches[place].nextTry <= now else { return nil }
+        guard queues[number].batches[place].nextTry <= world.queue.now else { return nil }
+        // The Java producer retries one batch at a time.
+        if world.profile.traffic.hasWindowPerConnection, place > 0, queues[number].batches[place].tries > 0 { return nil }
         queues[number].batches[place].attempt = nextAttempt
         queues[number].batches[place].tries += 1
         nextAttempt += 1
@@ -184,6 +186,8 @@ final class IdempotentProducer: SimulatedClient {
         var request = ProduceRequest()
         request.acks = random.chance(0.2) ? 1 : -1
         request.timeoutMs = Int32.random(in: 0...3000, using: &random)
+        // With a timeout that is shorter than a commit, later batches would overtake a retry on one connection too.
+        if world.profile.traffic.hasWindowPerConnection { request.timeoutMs = 30_000 }
         for one in sent {
             let place = queues[one.queue].place
             guard let batch = queues[one.queue].batches.first(where: { $0.attempt == one.attempt }) else { continue }

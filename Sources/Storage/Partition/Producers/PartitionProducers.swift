@@ -45,6 +45,9 @@ package final class PartitionProducers {
             case .append: break
             case .duplicate(let original): return .duplicate(original)
             case .outOfOrder(let expected):
+                if ProducerState.isAhead(expected, of: batch.baseSequence), let original = overtakenOriginal(of: batch, known) {
+                    return .duplicate(original)
+                }
                 throw leadership.awaitsEarlier(than: batch.baseSequence, expected: expected, at: partition.environment.clock.now)
                     ? .earlierBatchAwaited : .outOfOrderSequence(expected: expected, got: batch.baseSequence)
             case .staleEpoch(let current): throw .staleProducerEpoch(current: current, got: batch.producerEpoch)
@@ -54,6 +57,19 @@ package final class PartitionProducers {
         }
         try validateTransaction(of: batch, known)
         return .append
+    }
+
+    /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
+    private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
+        guard let committed = partition.image.producers[batch.producerID], committed.epoch == batch.producerEpoch,
+            partition.mutant != .overtakenBatchForgotten
+        else { return nil }
+        let candidates = partition.batchesOfFormerLeaders.batches(of: batch.producerID, epoch: committed.epoch) + committed.batches
+        // The sequence numbers of a finished transaction may now stand for other records.
+        let start = batch.isTransactional ? known.transactionStart ?? .max : 0
+        return candidates.last {
+            $0.firstSequence == batch.baseSequence && $0.lastSequence == batch.lastSequence && $0.firstOffset >= start
+        }
     }
 
     /// Whether an unknown producer may still retry an earlier batch, which this replica rejected or the previous leader never responded to.
@@ -107,6 +123,8 @@ package final class PartitionProducers {
     /// Records a committed batch in the image.
     func replayBatch(_ header: RecordBatchHeader) {
         guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
+        partition.batchesOfFormerLeaders.willApply(
+            header, to: partition.image.producers[header.producerID], at: partition.environment.clock.now)
         partition.image.note(
             ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional)
     }
@@ -130,6 +148,7 @@ package final class PartitionProducers {
     package func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
+        partition.batchesOfFormerLeaders.forgetOld(at: now)
         guard let leadership = partition.leadership else { return }
         leadership.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.ages.end(atLeast: expiration, before: now)

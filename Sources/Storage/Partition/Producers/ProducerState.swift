@@ -20,7 +20,7 @@ package struct ProducerState: Hashable, Sendable {
         func contains(_ sequence: Int32) -> Bool { (sequence &- firstSequence) & .max <= (lastSequence &- firstSequence) & .max }
     }
 
-    /// Kafka keeps five: a producer has at most five requests in flight.
+    /// Kafka keeps five: a producer has at most five requests in flight to one leader. See also ``BatchesOfFormerLeaders``.
     package static let batchesMax = 5
 
     package var epoch: Int16

@@ -231,6 +231,7 @@ final class PartitionIntake: SnapshotIntake {
         partition.log.finishInstall(result, logSnapshot, of: stage)
         invariant(!partition.isLeading, "a leader must not receive a snapshot")
         partition.image = snapshot.image
+        partition.batchesOfFormerLeaders = BatchesOfFormerLeaders()
         partition.waiters.wakeAll()
     }
 
