@@ -202,8 +202,11 @@ def test_a_restored_cluster_names_the_recovery_and_any_node_leads_to_it(new_clus
         assert "advertised" not in node.martlet("doctor", status=1)
         assert not node.answers(5), "a node that waits for the recovery serves clients"
 
-    assert "node 2 has the most complete copy" in run(emptied, "cluster", "recover", status=1).stdout
-    recovered = run(emptied, "cluster", "recover", "--execute").stdout
+    preview = run(emptied, "cluster", "recover", status=1)
+    assert "node 2 has the most complete copy" in preview.stdout and "stop all transactional producers" in preview.stderr
+    executed = run(emptied, "cluster", "recover", "--execute")
+    assert "restart all transactional producers" in executed.stderr
+    recovered = executed.stdout
     for name in ("__cluster_metadata-0", "__consumer_offsets-1", "__transaction_state-1", "t-2"):
         assert f"{name}: recovered" in recovered
     for node in cluster.nodes:

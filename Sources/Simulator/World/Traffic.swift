@@ -8,7 +8,7 @@ struct Traffic: Sendable {
     var messageBytesMax: [Int?] = [nil]
     /// Idempotent producers that write to all partitions over the Kafka protocol.
     var idempotentProducers = 1
-    /// Like Kafka's Java producer, these limit their requests for each connection only, and follow a new leader without waiting for the old.
+    /// Like the Java producer, these limit their requests for each connection, and follow a new leader without waiting for the old.
     var hasWindowPerConnection = false
     /// Clients that fetch all partitions with fetch sessions.
     var sessionConsumers = 1

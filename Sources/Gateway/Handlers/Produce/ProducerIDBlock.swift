@@ -5,8 +5,8 @@ import KafkaProtocol
 /// The producer ids that this core may assign. The controller allocates them in blocks (KIP-98), so most requests need no log entry. The
 /// rest of a block is never used after a restart.
 ///
-/// No block starts below the Unix time in milliseconds. A restore or a recovery takes the metadata back in time, but producers keep running.
-/// If a new producer got the id of one of them, partitions would acknowledge its batches as retries, and drop them.
+/// No block starts below the Unix time in milliseconds. A restore or a recovery takes the metadata back in time, but producers keep
+/// running. If a new producer got the id of one of them, partitions would acknowledge its batches as retries, and drop them.
 package final class ProducerIDBlock {
     private static let size: Int64 = 1000
 

@@ -18,8 +18,8 @@ struct BatchesOfFormerLeaders {
     }
 
     private var producers: [Int64: Remembered] = [:]
-    /// The leader epoch of the last idempotent batch, and the first such batch in that epoch. The log's table of epochs would not do, because
-    /// retention trims it.
+    /// The leader epoch of the last idempotent batch, and the first such batch in that epoch. The log's table of epochs would not do,
+    /// because retention trims it.
     private var leader: (epoch: Int32, firstOffset: Int64) = (-1, 0)
 
     /// Far longer than a client waits for a response (`request.timeout.ms`, 30 s by default).

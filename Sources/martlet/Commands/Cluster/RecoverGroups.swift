@@ -41,7 +41,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
     private static let metadata = "__cluster_metadata"
-    private static let coordinators = ["__consumer_offsets", "__transaction_state"]
+    private static let transactions = "__transaction_state"
+    private static let coordinators = ["__consumer_offsets", transactions]
 
     func run() async throws {
         let options = try await cluster.settledClient()
@@ -72,6 +73,11 @@ struct RecoverGroups: AsyncParsableCommand {
             if !places.isEmpty, !execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
+        }
+        if places.contains(where: { $0.name.hasPrefix(execute ? Self.transactions : Self.metadata) }) {
+            Console.note(
+                "\(execute ? "restart all transactional producers now" : "stop all transactional producers before you recover"): "
+                    + "one that keeps running is not reliably fenced, and may commit only part of its transaction")
         }
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
     }
