@@ -140,11 +140,16 @@ def test_a_static_member_restarts_without_disturbing_the_others(martlet: Node, l
         stays, restarts = members = [join(group, library, instance=name) for name in ("stays", "restarts")]
         group.wait_shared(members)
         until("the group is stable", lambda: described(group)["state"] == "Stable")
-        partitions, epoch, events = restarts.owned(), described(group)["epoch"], stays.all("assigned", "revoked", "lost")
+
+        def changes() -> list[dict]:
+            """Java also calls its listener with no partitions, some time after it has revoked."""
+            return [event for event in stays.all("assigned", "revoked", "lost") if event["parts"]]
+
+        partitions, epoch, events = restarts.owned(), described(group)["epoch"], changes()
         restarts.leave()
         successor = join(group, library, instance="restarts")
         group.wait_shared([stays, successor])
-        assert (successor.owned(), described(group)["epoch"], stays.all("assigned", "revoked", "lost")) == (partitions, epoch, events)
+        assert (successor.owned(), described(group)["epoch"], changes()) == (partitions, epoch, events)
 
 
 def test_an_expression_matches_whole_names_and_topics_that_are_created_later(martlet: Node) -> None:

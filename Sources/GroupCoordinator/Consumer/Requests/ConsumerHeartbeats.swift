@@ -171,6 +171,7 @@ package final class ConsumerHeartbeats {
             crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits, at: now)
         var open = OpenHeartbeat(
             reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
+        open.mayTakeAssignmentLater = client.holding == .waits && !open.wantsAssignment && !open.isJoin
         guard !isRepeat else {
             member.isAcknowledged = false
             return respond(to: open, of: member, in: group, isChanged: false, &decision)
@@ -206,7 +207,8 @@ package final class ConsumerHeartbeats {
             return table.hold(.consumer(open), of: member, in: group, until: end)
         }
         let before = group.logged(member).progress
-        reconciler.advance(member, in: group, owned: open.owned, &decision)
+        let claimed = open.mayTakeAssignmentLater ? open.owned?.union(before.assigned.map(\.item)) : open.owned
+        reconciler.advance(member, in: group, owned: claimed, &decision)
         let logged = group.logged(member)
         let isChanged = !logged.progress.hasSameAssignment(as: before)
         member.isAcknowledged = open.owned.map(logged.progress.isAssignment) ?? (member.isAcknowledged && !isChanged)
