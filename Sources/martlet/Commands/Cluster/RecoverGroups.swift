@@ -11,7 +11,7 @@ struct RecoverGroups: AsyncParsableCommand {
             Use this for partitions, coordinators and metadata that have no leader because their nodes came back with empty disks, \
             so that fewer than a majority of the replicas still have data. The most complete remaining replica becomes the only one, \
             and the others are rebuilt from it. If no replica remains, the partition restarts empty. Records, offsets and topics \
-            that existed only on the lost disks are lost.
+            that existed only on the lost disks are lost. Stop all transactional producers first.
 
             Data that may still come back is never discarded. While a node is down whose disk may hold the missing data, the command \
             reports this and changes nothing. If that disk is lost, first start the node with an empty data directory.
@@ -41,8 +41,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
     private static let metadata = "__cluster_metadata"
-    private static let transactions = "__transaction_state"
-    private static let coordinators = ["__consumer_offsets", transactions]
+    private static let coordinators = ["__consumer_offsets", "__transaction_state"]
 
     func run() async throws {
         let options = try await cluster.settledClient()
@@ -74,10 +73,10 @@ struct RecoverGroups: AsyncParsableCommand {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
         }
-        if places.contains(where: { $0.name.hasPrefix(execute ? Self.transactions : Self.metadata) }) {
-            Console.note(
-                "\(execute ? "restart all transactional producers now" : "stop all transactional producers before you recover"): "
-                    + "one that keeps running is not reliably fenced, and may commit only part of its transaction")
+        if places.contains(where: \.isRecovered) {
+            Console.note("transactional producers that were running may commit incomplete transactions: stop all, then start them again")
+        } else if !places.isEmpty {
+            Console.note("stop all transactional producers before you recover: they could commit incomplete transactions")
         }
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
     }
