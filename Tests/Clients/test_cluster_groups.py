@@ -4,13 +4,14 @@ import contextlib
 import time
 
 import pytest
+from confluent_kafka import Consumer, TopicPartition
 
 from adapters.confluent import Confluent
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad
 from harness.members import Group
 from harness.records import Record, fresh
-from harness.waiting import until
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 from test_cluster import finish, topic
 from test_kill import wait_for_progress
@@ -101,6 +102,25 @@ def test_members_with_nothing_to_commit_find_the_new_coordinator(new_cluster):
             Confluent(cluster.address).produce(group.topic, 0, [Record(b"x")], idempotent=True)
         for group in groups:
             group.wait_for(f"committed by {group.library}", lambda: committed(cluster, group) == {0: 1})
+
+
+def test_librdkafka_reads_its_new_partitions_when_the_coordinator_has_just_moved(new_cluster):
+    """Its OffsetFetch goes to the former coordinator, because no heartbeat has shown the change yet."""
+    cluster, group = new_cluster(config={"limits.groups.heartbeat-hold-max-ms": 1, "group.initial.rebalance.delay.ms": 0}), fresh("g")
+    topic(cluster, "t", 1)
+    Confluent(cluster.address).produce("t", 0, [Record(b"x")], idempotent=True)
+
+    def move_coordinator(consumer: Consumer, partitions: list[TopicPartition]) -> None:
+        former = cluster.coordinator(group)
+        former.martlet("cluster", "drain", str(cluster.nodes.index(former) + 1))
+        until("the coordinator has moved", lambda: cluster.coordinator(group) is not former)
+
+    settings = {"bootstrap.servers": cluster.address, "group.id": group, "auto.offset.reset": "earliest", "heartbeat.interval.ms": 4000}
+    with contextlib.closing(Consumer(settings)) as consumer:
+        consumer.subscribe(["t"], on_assign=move_coordinator)
+        message = consumer.poll(DEADLINE)
+        assert message is not None and message.error() is None, message and message.error()
+        assert message.value() == b"x"
 
 
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):

@@ -1,4 +1,6 @@
 import ClusterMetadata
+import Coordination
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
@@ -56,7 +58,7 @@ struct OffsetFetchHandler: RequestHandler {
                 var answer: Group
                 switch result {
                 case .success(let group): answer = group
-                case .failure(let error): answer = Self.failure(named, ErrorCode(error, to: request.apiKey), version)
+                case .failure(let error): answer = Self.failure(named, Self.code(for: error, of: named.groupId, request), version)
                 }
                 if named.topics == nil { answer.topics.removeAll { !access.shows(.topic, $0.name) } }
                 // Omit deleted topics, which have no id to report.
@@ -68,6 +70,17 @@ struct OffsetFetchHandler: RequestHandler {
             request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))
         }
         fanOut.begin()
+    }
+
+    /// When librdkafka fetches the offsets of a new assignment, it does not retry after a coordinator change, and never reads those
+    /// partitions. It does retry COORDINATOR_LOAD_IN_PROGRESS, and a member finds the new coordinator with its next heartbeat.
+    private static func code(for error: CoordinatorError, of group: String, _ request: Request) -> ErrorCode {
+        let code = ErrorCode(error, to: request.apiKey)
+        guard code == .notCoordinator || code == .coordinatorNotAvailable, !request.connection.isForwarded,
+            let session = request.connection.groupSession, session.client.holding == .timesOut,
+            session.members.contains(where: { $0.group.hasSameBytes(as: group) })
+        else { return code }
+        return .coordinatorLoadInProgress
     }
 
     /// The history omits the topics that the client may not describe. An entry that loses a topic is marked as incomplete.
