@@ -14,6 +14,14 @@ public enum CoordinatorEntry {
         for record in records { record.encode(into: &writer) }
     }
 
+    /// An entry with this one record.
+    @inlinable
+    static func payload<Record: CoordinatorRecord>(of record: Record, featureLevel: FeatureLevel) -> ByteBuffer {
+        var writer = EntryWriter(featureLevel: featureLevel)
+        write([record], into: &writer)
+        return writer.buffer
+    }
+
     /// Passes each record to `body`, in order.
     /// - Returns: the highest feature level that any of the records requires.
     /// - Throws: if the entry is damaged or was written by a newer Martlet. `body` has then already received the records before the damage.

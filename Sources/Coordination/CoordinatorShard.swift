@@ -300,6 +300,13 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if deadline != nil { replica.wakeCore() }
     }
 
+    @inlinable
+    public func noticeOfUncleanElection() -> ByteBuffer? {
+        let level = replica.featureLevel
+        let record = Logic.Image.recordOfUncleanElection(at: environment.clock.wallTime, featureLevel: level)
+        return record.map { CoordinatorEntry.payload(of: $0, featureLevel: level) }
+    }
+
     // MARK: - Checkpoints
 
     @inlinable

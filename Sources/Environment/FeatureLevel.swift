@@ -64,4 +64,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let filesOnDemand = FeatureLevel(10)
     /// Every node slows its Raft timeouts when many partitions are awake, so leaders may slow their heartbeats.
     public static let stretchedTicks = FeatureLevel(10)
+    /// An unclean election of a transaction coordinator fences all its producers, and participants abort hanging transactions.
+    public static let fencingAfterRecovery = FeatureLevel(10)
 }

@@ -18,6 +18,8 @@ final class GroupMachine: StateMachine {
 
     func roleChanged(_ role: GroupRole, at now: Instant) { shard.roleChanged(role, at: now) }
 
+    func noticeOfUncleanElection() -> ByteBuffer? { shard.noticeOfUncleanElection() }
+
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { shard.beginCheckpoint(mark) }
 
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) { shard.finishCheckpoint(mark, outcome) }

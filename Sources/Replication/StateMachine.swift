@@ -50,6 +50,10 @@ public protocol StateMachine: AnyObject {
     /// - Returns: false while an entry that is valid only for the current members is not yet applied. The leader tries again later.
     func prepareToAdd(_ members: [VoterID]) -> Bool
 
+    /// An entry that an unclean election logs before the group serves again, so that the machine learns that committed entries may be lost.
+    /// - Returns: nil if the machine need not know.
+    func noticeOfUncleanElection() -> ByteBuffer?
+
     /// Whether this replica is known to have damaged data that is not repaired yet.
     var isDamaged: Bool { get }
 
@@ -71,6 +75,8 @@ extension StateMachine {
     /// A machine whose entries are valid for any member.
     public var snapshotOnlyThrough: LogIndex { .zero }
     public func prepareToAdd(_ members: [VoterID]) -> Bool { true }
+
+    public func noticeOfUncleanElection() -> ByteBuffer? { nil }
 
     /// A machine without records.
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }

@@ -205,7 +205,7 @@ def test_a_restored_cluster_names_the_recovery_and_any_node_leads_to_it(new_clus
     preview = run(emptied, "cluster", "recover", status=1)
     assert "node 2 has the most complete copy" in preview.stdout and "stop all transactional producers" in preview.stderr
     executed = run(emptied, "cluster", "recover", "--execute")
-    assert "may commit incomplete transactions" in executed.stderr
+    assert "restart all transactional producers" in executed.stderr
     recovered = executed.stdout
     for name in ("__cluster_metadata-0", "__consumer_offsets-1", "__transaction_state-1", "t-2"):
         assert f"{name}: recovered" in recovered

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import GroupCoordinator
@@ -7,6 +8,7 @@ import PeerCalls
 import RecordLog
 import Replication
 import Storage
+import TransactionCoordinator
 
 /// The handler of every call and notification. A handler runs on the thread that received the request, and posts its work to a core.
 struct PeerHandlers: Sendable {
@@ -46,6 +48,7 @@ struct PeerHandlers: Sendable {
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
+        table.add(ProducerIDsInUseCall.self) { findProducerIDsInUse($0, respond: $2) }
         return table
     }
 
@@ -171,6 +174,14 @@ struct PeerHandlers: Sendable {
     private func findOpenTransaction(_ call: OpenTransactionCall, respond: @escaping Respond<OpenTransactionCall>) {
         cores[owner(of: call.participant)].post {
             $0.gateway.transactionParticipants.hasOpenTransaction(of: call.producerID, in: call.participant, done: respond)
+        }
+    }
+
+    private func findProducerIDsInUse(_ call: ProducerIDsInUseCall, respond: @escaping Respond<ProducerIDsInUseCall>) {
+        cores[owner(of: call.shard)].post { core in
+            guard let shard = core.gateway.transactions[call.shard] else { return respond(nil) }
+            let reply: Reply<[Int64]> = { if case .success(let used) = $0 { respond(used) } else { respond(nil) } }
+            shard.perform(onFullDisk: true, reply: reply) { $0.producerIDsInUse(among: Set(call.producerIDs), reply: reply, &$1) }
         }
     }
 

@@ -5,7 +5,8 @@ import RecordLog
 import Replication
 import Storage
 
-/// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed.
+/// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed. Its rounds also show
+/// the partitions to the ``HangingTransactionAborter``.
 final class LogRetention: CoreService {
     /// The time between two rounds over all partitions. With very many it is longer: see `roundStretch`.
     static let roundInterval: Duration = .seconds(10)
@@ -15,6 +16,7 @@ final class LogRetention: CoreService {
 
     private let context: CoreContext
     private let features: PartitionFeatures
+    private let hangingTransactions: HangingTransactionAborter
     private let retentionInterval: Duration
     private var nextRound: Instant
     private var nextRetention: Instant
@@ -29,6 +31,7 @@ final class LogRetention: CoreService {
     init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
         self.context = context
         self.features = features
+        hangingTransactions = HangingTransactionAborter(context)
         retentionInterval = context.node.configuration.limits.recordLog.retentionInterval
         nextRound = now + Self.roundInterval
         nextRetention = now + min(Self.firstRetention, retentionInterval)
@@ -56,6 +59,7 @@ final class LogRetention: CoreService {
     }
 
     private func endPass() {
+        if pass?.isRound == true { hangingTransactions.finishRound() }
         pass = nil
         if features.usesPublishing { features.usesPublishing = !context.engine.published.isEmpty }
     }
@@ -74,7 +78,10 @@ final class LogRetention: CoreService {
             guard let partition = context.engine.partition(group) else { continue }
             if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed, trustsArchive: trustsArchive) }
             if isNearlyFull, trustsArchive { partition.retention.dropArchivedCopies(at: wall) }
-            if isRound { partition.producers.expire(silentFor: expiration) }
+            if isRound {
+                partition.producers.expire(silentFor: expiration)
+                hangingTransactions.inspect(partition)
+            }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }
         }

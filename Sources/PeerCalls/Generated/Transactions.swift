@@ -135,3 +135,31 @@ package struct OpenTransactionCall: PeerCall {
         self.producerID.write(to: &writer)
     }
 }
+
+/// Requests those of the producer ids that a transaction coordinator shard still uses. The response is nil if the node does not lead it.
+package struct ProducerIDsInUseCall: PeerCall {
+    package static let kind: UInt8 = 141
+    package typealias Response = [Int64]?
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = false
+
+    package var shard: RaftGroupID
+    package var producerIDs: [Int64]
+
+    package init(shard: RaftGroupID, producerIDs: [Int64]) {
+        self.shard = shard
+        self.producerIDs = producerIDs
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let shard = try RaftGroupID(from: &reader)
+        let producerIDs = try [Int64](from: &reader)
+        self.init(shard: shard, producerIDs: producerIDs)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.shard.write(to: &writer)
+        self.producerIDs.write(to: &writer)
+    }
+}

@@ -36,14 +36,14 @@ extension ReplicationCore {
     }
 
     /// Continues a group from this node's log, after an operator has declared its majority permanently lost. See
-    /// ``RaftGroup/refound(after:)``.
+    /// ``RaftGroup/refound(after:notice:)``.
     public func refound(_ group: RaftGroupID, after term: Term) {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }
         environment.log(
             .warning,
             "Raft group \(group) continues with the \(replica.raft.last.index) entries on this node: entries that only the lost disks held are lost"
         )
-        replica.raft.refound(after: term)
+        replica.raft.refound(after: term, notice: replica.machine.noticeOfUncleanElection())
         markDirty(replica)
     }
 }

@@ -1,7 +1,7 @@
 package import Coordination
 package import Environment
 
-/// A replicated change to one transactional id.
+/// A replicated change to one transactional id, or to all of them.
 package struct TransactionRecord: CoordinatorRecord, Equatable {
     package var name: String
     package var at: WallTime
@@ -26,6 +26,8 @@ package struct TransactionRecord: CoordinatorRecord, Equatable {
         case ended
         /// The id has expired.
         case forgotten
+        /// An unclean election may have lost committed records. Fences the producers of all ids; the record's name is empty.
+        case allFenced
     }
 
     /// The first byte of an encoded record. Never reuse a number.
@@ -35,6 +37,7 @@ package struct TransactionRecord: CoordinatorRecord, Equatable {
         case ending = 3
         case ended = 4
         case forgotten = 5
+        case allFenced = 6
     }
 
     /// Only version 2 has participants in ``Change/ending(commits:endedAs:producer:former:participants:)``.
@@ -48,6 +51,7 @@ package struct TransactionRecord: CoordinatorRecord, Equatable {
         case .ending: .ending
         case .ended: .ended
         case .forgotten: .forgotten
+        case .allFenced: .allFenced
         }
     }
 
@@ -68,7 +72,7 @@ package struct TransactionRecord: CoordinatorRecord, Equatable {
             writer.producer(producer)
             writer.optionalProducer(former)
             if Self.versions.written(at: writer.featureLevel) == 2 { writer.list(participants ?? []) { $0.int($1.rawValue) } }
-        case .ended, .forgotten: break
+        case .ended, .forgotten, .allFenced: break
         }
     }
 
@@ -90,6 +94,7 @@ package struct TransactionRecord: CoordinatorRecord, Equatable {
                 former: try reader.optionalProducer(), participants: version == 2 ? try reader.groups() : nil)
         case .ended: change = .ended
         case .forgotten: change = .forgotten
+        case .allFenced: change = .allFenced
         }
     }
 }

@@ -22,7 +22,12 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         case .ending(let commits, let endedAs, let producer, let former, let participants):
             transactions[record.name]?.decide(commits: commits, endedAs, producer, former, participants, at: record.at)
         case .ended: transactions[record.name]?.end(at: record.at)
+        case .allFenced: for (name, _) in transactions.inOrder { transactions[name]?.fenceForGood(at: record.at) }
         }
+    }
+
+    package static func recordOfUncleanElection(at time: WallTime, featureLevel: FeatureLevel) -> TransactionRecord? {
+        featureLevel >= FeatureLevel.fencingAfterRecovery ? TransactionRecord("", at: time, .allFenced) : nil
     }
 
     /// In order of name, so that equal images give equal bytes.
@@ -81,6 +86,17 @@ extension TransactionImage {
         (self.endedAs, self.producer, self.former) = (endedAs, producer, former)
         serial += 1
         changedAt = time
+    }
+
+    /// Aborts the open transaction and uses up the epochs, so the next producer gets a new producer id. A running producer may have any
+    /// epoch of the old one. A commit or abort that is already decided still completes.
+    fileprivate mutating func fenceForGood(at time: WallTime) {
+        let fenced = ProducerIdentity(id: producer.id, epoch: .max)
+        if phase == .ongoing {
+            participants.formUnion(carried)
+            decide(commits: false, fenced, fenced, nil, nil, at: time)
+        }
+        (producer, former) = (fenced, nil)
     }
 
     fileprivate mutating func end(at time: WallTime) {

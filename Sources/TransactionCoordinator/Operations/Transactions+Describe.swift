@@ -30,6 +30,17 @@ extension Transactions {
         return all
     }
 
+    /// Those of the producer ids that may still write or get a marker, sorted. This shard never uses any of the others again.
+    package func producerIDsInUse(among asked: Set<Int64>, reply: @escaping Reply<[Int64]>, _ decision: inout TransactionDecision) {
+        var used: Set<Int64> = []
+        for (name, transaction) in image.transactions {
+            let producer = transaction.producer
+            if asked.contains(producer.id), producer.epoch < .max || isOpen(name, transaction) { used.insert(producer.id) }
+            if let ending = transaction.endedAs?.id, asked.contains(ending) { used.insert(ending) }
+        }
+        decision.answer(reply, used.sorted())
+    }
+
     /// ListTransactions.
     package func list(
         where isAsked: (TransactionImage) -> Bool, reply: @escaping Reply<[ListedTransaction]>,

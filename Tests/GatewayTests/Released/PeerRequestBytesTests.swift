@@ -65,6 +65,13 @@ import TransactionCoordinator
         }
     }
 
+    @Test func producerIDsInUse() throws {
+        let call = ProducerIDsInUseCall(shard: RaftGroupID(2048), producerIDs: [258])
+        try expectRequest(call, "8d", "0000000000000800", "00000001", "0000000000000102")
+        try expectResponse(of: ProducerIDsInUseCall.self, [258], "8d01000000010000000000000102")
+        try expectResponse(of: ProducerIDsInUseCall.self, nil, "8d00")
+    }
+
     @Test func whoLeavesAGroup() throws {
         let message = LeaveGroupRequest.with {
             $0.groupId = "g"

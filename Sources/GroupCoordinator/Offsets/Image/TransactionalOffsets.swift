@@ -32,6 +32,9 @@ package struct TransactionalOffsets: Equatable, Sendable {
     /// The number of the producer's transaction that has pending offsets here; nil if there is none.
     func open(of producer: Int64) -> UInt64? { producers[producer]?.open }
 
+    /// The ids of the producers that have pending offsets here, in no order.
+    package var producersWithOffsets: [Int64] { producers.compactMap { $1.open == nil ? nil : $0 } }
+
     /// The groups for which the producer's open transaction has pending offsets.
     func groups(of producer: Int64) -> [String] { producers[producer]?.groups.sorted().map(\.text) ?? [] }
 

@@ -19,6 +19,9 @@ package final class PartitionProducers {
     /// The producer as it will be when everything in flight is committed.
     func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
 
+    /// The ids of the producers that have an open transaction here, in no order.
+    package var withOpenTransaction: [Int64] { partition.image.producers.byID.compactMap { $1.transactionStart == nil ? nil : $0 } }
+
     /// See ``StorageEngine/producers(in:done:)``.
     func summaries() -> Result<[ProducerSummary], StorageError> {
         guard partition.isLeading else { return .failure(.notLeader(leader: partition.isRemoved ? nil : partition.leader)) }

@@ -41,7 +41,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
     private static let metadata = "__cluster_metadata"
-    private static let coordinators = ["__consumer_offsets", "__transaction_state"]
+    private static let transactions = "__transaction_state"
+    private static let coordinators = ["__consumer_offsets", transactions]
 
     func run() async throws {
         let options = try await cluster.settledClient()
@@ -73,10 +74,12 @@ struct RecoverGroups: AsyncParsableCommand {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
         }
-        if places.contains(where: \.isRecovered) {
+        if places.contains(where: { $0.isRecovered && $0.name.hasPrefix(Self.transactions) }) {
+            Console.note("restart all transactional producers: from feature level 10 on, they are fenced and their transactions aborted")
+        } else if places.contains(where: \.isRecovered) {
             Console.note("transactional producers that were running may commit incomplete transactions: stop all, then start them again")
         } else if !places.isEmpty {
-            Console.note("stop all transactional producers before you recover: they could commit incomplete transactions")
+            Console.note("stop all transactional producers before you recover: their open transactions may have lost records")
         }
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
     }

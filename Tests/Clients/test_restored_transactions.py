@@ -1,0 +1,164 @@
+"""A restore or a recovery takes the transaction coordinators back in time, while transactional producers keep running."""
+
+import contextlib
+import shutil
+from collections.abc import Callable, Iterator
+
+import pytest
+from confluent_kafka import KafkaException, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from adapters import Java
+from adapters.base import ClientError
+from harness.cluster import Cluster
+from harness.contents import read_to_end
+from harness.records import fresh
+from harness.waiting import DEADLINE, until
+from test_cluster import topic
+from test_majority import go_on_with, lose_disk
+
+pytestmark = pytest.mark.sleeps(seconds=30)
+
+TIMEOUT_MS = 600_000
+"""No transaction times out during a test."""
+
+
+class Librdkafka:
+    """A transactional producer that runs the steps of java/Transacting.java."""
+
+    def __init__(self, cluster: Cluster, name: str):
+        settings = {"transaction.timeout.ms": TIMEOUT_MS, "log_level": 0, "reconnect.backoff.max.ms": 500}
+        self.producer, self.name = Producer({"bootstrap.servers": cluster.address, "transactional.id": name, **settings}), name
+
+    def do(self, *steps: str) -> None:
+        for action, _, value in (step.partition(" ") for step in steps):
+            if action == "init":
+                self.producer.init_transactions(DEADLINE)
+            elif action == "begin":
+                self.producer.begin_transaction()
+            elif action == "commit":
+                self.producer.commit_transaction(DEADLINE)
+            elif action == "write":
+                self.producer.produce(self.name, value.encode(), partition=0)
+                assert self.producer.flush(DEADLINE) == 0
+            else:
+                assert action == "close"
+                self.producer.purge()
+
+
+class JavaClient:
+    def __init__(self, cluster: Cluster, name: str):
+        self.java, self.name = Java(cluster.address), name
+
+    def do(self, *steps: str) -> None:
+        settings = {"transaction.timeout.ms": TIMEOUT_MS}
+        self.java.call("transact", 120, settings, transaction=self.name, topic=self.name, steps=list(steps))
+
+
+Client = Librdkafka | JavaClient
+CLIENTS = (Librdkafka, JavaClient)
+
+
+@contextlib.contextmanager
+def running(client: Client) -> Iterator[Client]:
+    try:
+        client.do("init")
+        yield client
+    finally:
+        client.do("close")
+
+
+@contextlib.contextmanager
+def undone_by_restore(cluster: Cluster) -> Iterator[None]:
+    """Backs up node 1 before the block, and restores the cluster from that backup after it."""
+    first = cluster.nodes[0]
+    data, copy = first.directory / "data", first.directory / "copy"
+    cluster.wait_whole()
+    assert first.stop() == 0
+    shutil.copytree(data, copy)
+    first.start()
+    cluster.wait_whole()
+    yield
+    for node in cluster.nodes:
+        lose_disk(node)
+    copy.rename(data)
+    first.start()
+    go_on_with(first, cluster)
+
+
+def new_names(cluster: Cluster) -> dict[type[Client], str]:
+    """For each client, a name for its topic and its transactional id."""
+    names = {kind: fresh("payments") for kind in CLIENTS}
+    for name in names.values():
+        topic(cluster, name, 1)
+    return names
+
+
+def committed(cluster: Cluster, name: str) -> list[bytes]:
+    return [record.value() for record in read_to_end(cluster.address, [(name, 0)], "read_committed")[name, 0]]
+
+
+@pytest.mark.timeout(240)
+def test_a_transaction_that_spans_a_restore_cannot_commit(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster()
+    names = new_names(cluster)
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()]
+        for client in clients:
+            client.do("begin", "write kept", "commit", "begin", "write debit")
+        with undone_by_restore(cluster):
+            for client in clients:
+                client.do("write credit")
+        for client in clients:
+            with pytest.raises((KafkaException, ClientError), match="(?i)fenced"):
+                client.do("commit")
+    for kind, name in names.items():
+        with running(kind(cluster, name)) as client:
+            client.do("begin", "write later", "commit")
+        until(f"{kind.__name__} has committed two transactions", lambda name=name: committed(cluster, name) == [b"kept", b"later"])
+
+
+@pytest.mark.timeout(240)
+def test_a_producer_from_before_a_restore_is_fenced_by_the_next_one(new_cluster: Callable[..., Cluster]) -> None:
+    """Both would otherwise get the epoch after the one in the backup, and the partition would drop the records of one as retries."""
+    cluster = new_cluster()
+    names = new_names(cluster)
+    for name in names.values():
+        Librdkafka(cluster, name).do("init")
+    with contextlib.ExitStack() as stack:
+        with undone_by_restore(cluster):
+            clients = [stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()]
+        for old in clients:
+            new = Librdkafka(cluster, old.name)
+            new.do("init")
+            with pytest.raises((KafkaException, ClientError), match="(?i)fenced|InvalidPidMapping|INVALID_PRODUCER_ID_MAPPING"):
+                old.do("begin", "write old", "commit")
+            new.do("begin", "write new", "commit")
+            until("only the new producer has committed", lambda old=old: committed(cluster, old.name) == [b"new"])
+
+
+@pytest.mark.timeout(240)
+def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cluster: Callable[..., Cluster]) -> None:
+    """The partitions are on node 4, and all replicas of the coordinators are on the other nodes."""
+    cluster = new_cluster()
+    survivor, admin = cluster.add(), AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
+    names = {kind: fresh("payments") for kind in CLIENTS}
+    for created in admin.create_topics([NewTopic(name, 1, replica_assignment=[[4]]) for name in names.values()]).values():
+        created.result(DEADLINE)
+    for kind, name in names.items():
+        with running(kind(cluster, name)) as client:
+            client.do("begin", "write kept", "commit", "begin", "write hanging")
+    for node in cluster.nodes[:3]:
+        lose_disk(node)
+    for node in cluster.nodes[:3]:
+        node.launch()
+    assert survivor.says("martlet cluster recover --execute", 60)
+    until("the cluster is recovered", lambda: "__transaction_state-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
+    for node in cluster.nodes:
+        node.wait_ready(60)
+    for kind, name in names.items():
+        with running(kind(cluster, name)) as client:
+            client.do("begin", "write later", "commit")
+    for name in names.values():
+        assert survivor.says(f"{name}-0: aborted a hanging transaction", 60)
+        assert committed(cluster, name) == [b"kept", b"later"]

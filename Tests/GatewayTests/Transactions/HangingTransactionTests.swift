@@ -1,0 +1,136 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import Node
+import Raft
+import Replication
+import Storage
+import Testing
+
+@testable import TransactionCoordinator
+
+/// A transaction with a record and an offset, whose coordinator then loses its state.
+@Suite final class HangingTransactionTests: PartitionScript {
+    private static let name = "payments"
+    private var producer: (id: Int64, epoch: Int16) = (-1, -1)
+
+    init() throws {
+        super.init(try ClusterFixture(nodes: 3))
+        try create(on: [1], policy: "delete")
+        try drainOtherNodes()
+    }
+
+    private var transactionShards: [RaftGroupID] { cluster.members[1]?.cores[0].gateway.metadata.transactionShards?.groups ?? [] }
+
+    /// Node 1 serves the client, so it must lead every coordinator.
+    private func drainOtherNodes() throws {
+        let request = IncrementalAlterConfigsRequest.with {
+            $0.resources = ["2", "3"].map { node in
+                .with {
+                    ($0.resourceType, $0.resourceName) = (4, node)
+                    $0.configs = [.with { ($0.name, $0.value) = ("node.state", "drained") }]
+                }
+            }
+        }
+        let response: IncrementalAlterConfigsResponse = try cluster.send(request, version: 1)
+        try #require(response.responses.map(\.errorCode) == [.none, .none])
+        try cluster.advance(by: .seconds(3))
+    }
+
+    private func begin() throws {
+        let initialize = InitProducerIdRequest.with {
+            ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (Self.name, 600_000, -1, -1)
+        }
+        try cluster.run(until: "the producer has an id") {
+            let response: InitProducerIdResponse = try cluster.send(initialize, version: 5)
+            producer = (response.producerId, response.producerEpoch)
+            return response.errorCode.isNone
+        }
+        var options = RecordBatchBuilder.Options()
+        (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer.id, producer.epoch, 0, true)
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: ByteBuffer(string: "debit"), value: ByteBuffer(string: "1"), timestamp: timestamp)
+        let batch = try builder.finish()
+        let produce = ProduceRequest.with {
+            ($0.transactionalId, $0.acks, $0.timeoutMs) = (Self.name, -1, 1000)
+            $0.topicData = [.with { ($0.name, $0.partitionData) = ("kv", [.with { $0.records = .bytes(batch) }]) }]
+        }
+        let produced: ProduceResponse = try cluster.send(produce, version: 12)
+        try #require(produced.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none])
+        let commit = TxnOffsetCommitRequest.with {
+            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (Self.name, "g", producer.id, producer.epoch)
+            $0.topics = [.with { ($0.name, $0.partitions) = ("kv", [.with { $0.committedOffset = 1 }]) }]
+        }
+        let committed: TxnOffsetCommitResponse = try cluster.send(commit, version: 5)
+        try #require(committed.topics.flatMap(\.partitions).map(\.errorCode) == [.none])
+        try cluster.advance(by: .seconds(1))
+    }
+
+    private func commit() throws -> ErrorCode {
+        let request = EndTxnRequest.with {
+            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (Self.name, producer.id, producer.epoch, true)
+        }
+        return (try cluster.send(request, version: 5) as EndTxnResponse).errorCode
+    }
+
+    /// The group's stable offset; nil while a transaction has a pending one.
+    private func stableOffset() throws -> Int64? {
+        let request = OffsetFetchRequest.with {
+            ($0.groupId, $0.requireStable, $0.topics) = ("g", true, [.with { ($0.name, $0.partitionIndexes) = ("kv", [0]) }])
+        }
+        let found = (try cluster.send(request, version: 7) as OffsetFetchResponse).topics.first?.partitions.first
+        return found?.errorCode == ErrorCode.none ? found?.committedOffset : nil
+    }
+
+    private func waitForAbort() throws {
+        try cluster.run(until: "the transaction has ended everywhere") {
+            try partition(on: 1)?.lastStableOffset == 2 && stableOffset() != nil
+        }
+        #expect(try committed(on: 1).isEmpty && stableOffset() == -1)
+    }
+
+    @Test func aLongTransactionIsLeftAlone() throws {
+        try begin()
+        try cluster.advance(by: .seconds(25))
+        #expect(try partition(on: 1)?.lastStableOffset == 0 && stableOffset() == nil)
+        #expect(try commit() == .none)
+        try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1"] && stableOffset() == 1 }
+    }
+
+    @Test func aTransactionIsLeftAloneWhileItsCoordinatorHasNoLeader() throws {
+        try begin()
+        cluster.isolated = [1]
+        try cluster.advance(by: .seconds(25))
+        #expect(partition(on: 1)?.highWatermark == 1)
+    }
+
+    @Test func aTransactionThatItsCoordinatorHasForgottenIsAborted() throws {
+        try begin()
+        for shard in cluster.members[1]?.cores.flatMap(\.gateway.transactions.all) ?? [] {
+            shard.submit { $0.log(.forgotten, of: Self.name, in: &$1) }
+        }
+        try waitForAbort()
+        try cluster.advance(by: .seconds(15))
+        #expect(partition(on: 1)?.highWatermark == 2, "one marker is enough")
+    }
+
+    @Test func aRecoveryFencesTheProducerAlsoIfTheSurvivorRestartsAtOnce() throws {
+        try begin()
+        for id in [2, 3] as [Int32] { try cluster.stop(id) }
+        for id in [2, 3] as [Int32] { try cluster.startEmpty(id) }
+        try cluster.advance(by: .seconds(3))
+        for group in [.metadata, RaftGroupID(1)] + transactionShards {
+            for core in cluster.members[1]?.cores ?? [] { core.replication.refound(group, after: Term(100)) }
+        }
+        try cluster.stop(1, checkpoints: false)
+        try cluster.start(1)
+        try cluster.run(until: "node 1 is ready") { cluster.members[1]?.node.isReady == true }
+        try cluster.run(until: "the producer is fenced") { try commit() == .producerFenced }
+        try waitForAbort()
+    }
+}
