@@ -162,3 +162,34 @@ def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cl
     for name in names.values():
         assert survivor.says(f"{name}-0: aborted a hanging transaction", 60)
         assert committed(cluster, name) == [b"kept", b"later"]
+
+
+@pytest.mark.timeout(240)
+def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster: Callable[..., Cluster]) -> None:
+    """Node 3 misses the commit markers, and then has the only replica of the partitions. The coordinators lose nothing."""
+    cluster = new_cluster()
+    survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
+    admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
+    names = {kind: fresh("payments") for kind in CLIENTS}
+    for created in admin.create_topics([NewTopic(name, 1, replica_assignment=[[3, 4, 5]]) for name in names.values()]).values():
+        created.result(DEADLINE)
+    cluster.wait_whole()
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()]
+        for client in clients:
+            client.do("begin", "write kept", "commit", "begin", "write hanging")
+        assert survivor.stop() == 0
+        for client in clients:
+            client.do("commit")
+    for name in names.values():
+        until("the marker is written", lambda name=name: "CompleteCommit" in lost[0].martlet("transactions", "describe", name))
+    for node in lost:
+        lose_disk(node)
+    for node in [survivor, *lost]:
+        node.start()
+    until("the partitions are recovered", lambda: "-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
+    for kind, name in names.items():
+        assert survivor.says(f"{name}-0: aborted a hanging transaction", 60)
+        with running(kind(cluster, name)) as client:
+            client.do("begin", "write later", "commit")
+        until("consumers get the later transaction", lambda name=name: committed(cluster, name) == [b"kept", b"later"])

@@ -21,8 +21,11 @@ import Testing
         return producer
     }
 
-    private func isInUse(_ producer: ProducerIdentity) -> Bool {
-        host.ask { $0.producerIDsInUse(among: [producer.id, 7], reply: $1, &$2) } == [producer.id]
+    /// The participants that may still get a marker of this producer id.
+    private func pending(_ producer: ProducerIdentity) throws -> [UInt64] {
+        let found = try #require(host.ask { $0.pendingParticipants(of: [producer.id, 7], reply: $1, &$2) })
+        #expect(found.allSatisfy { $0.producerID == producer.id })
+        return found.flatMap(\.participants).map(\.rawValue)
     }
 
     @Test func anOpenTransactionIsAborted() throws {
@@ -30,9 +33,9 @@ import Testing
         try recover()
         #expect(host.told.map(\.commits) == [false] && host.told.last?.participants == [RaftGroupID(5000)])
         #expect(host.end(producer, commits: true) == .failure(.producerFenced))
-        #expect(isInUse(producer))
+        #expect(try pending(producer) == [5000])
         host.write()
-        #expect(host.phase() == .aborted && !isInUse(producer))
+        #expect(try host.phase() == .aborted && pending(producer).isEmpty)
     }
 
     @Test(arguments: [false, true])
@@ -41,22 +44,21 @@ import Testing
         _ = try #require(host.end(producer, commits: true, raisesEpoch: raisesEpoch)).get()
         try recover()
         #expect(host.told.count == 2 && host.told.first == host.told.last)
-        #expect(isInUse(producer))
+        #expect(try pending(producer) == [5000])
         host.write()
-        #expect(host.phase() == .committed && !isInUse(producer))
+        #expect(try host.phase() == .committed && pending(producer).isEmpty)
     }
 
     @Test(arguments: [0, 1, 500, .max - 1] as [Int16])
     func noEpochOfTheOldProducerIDIsAccepted(epoch: Int16) throws {
         let old = ProducerIdentity(id: try #require(host.initialize()).get().id, epoch: epoch)
-        #expect(isInUse(old))
         try recover()
         #expect(host.join(old, [5000]) == .producerFenced)
         #expect(host.end(old, commits: false, raisesEpoch: true) == .failure(.producerFenced))
         #expect(host.initialize(as: old) == .failure(.producerFenced))
         let new = try #require(host.initialize()).get()
         #expect(new.id != old.id && host.join(new, [5000]) == .none)
-        #expect(isInUse(new) && !isInUse(old))
+        #expect(try pending(new) == [5000] && pending(old).isEmpty)
     }
 
     @Test func carriedOverParticipantsGetTheAbortMarker() throws {
@@ -65,18 +67,19 @@ import Testing
         host.write()
         #expect(host.join(next, [5000, 5001]) == .none)
         host.level = .fencingAfterRecovery
+        #expect(try pending(next) == [5000, 5001])
         try recover()
         #expect(host.told.last?.commits == false && host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)])
     }
 
-    @Test func aProducerIDThatRotatesIsInUseUntilItsMarkersAreWritten() throws {
+    @Test func aProducerIDThatRotatesHasParticipantsUntilItsMarkersAreWritten() throws {
         let last = ProducerIdentity(id: 8, epoch: .max - 1)
         host.perform { $0.log(.initialized(last, former: nil, timeoutMilliseconds: 60_000), of: "t", in: &$1) }
         #expect(host.join(last, [5000]) == .none)
         #expect(try #require(host.end(last, commits: true, raisesEpoch: true)).get().id != last.id)
-        #expect(isInUse(last))
+        #expect(try pending(last) == [5000])
         host.write()
-        #expect(!isInUse(last))
+        #expect(try pending(last).isEmpty)
     }
 
     @Test func nothingIsLoggedThatAnOlderReleaseCannotRead() {

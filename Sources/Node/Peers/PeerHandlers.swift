@@ -48,7 +48,7 @@ struct PeerHandlers: Sendable {
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
-        table.add(ProducerIDsInUseCall.self) { findProducerIDsInUse($0, respond: $2) }
+        table.add(PendingParticipantsCall.self) { findPendingParticipants($0, respond: $2) }
         return table
     }
 
@@ -177,11 +177,11 @@ struct PeerHandlers: Sendable {
         }
     }
 
-    private func findProducerIDsInUse(_ call: ProducerIDsInUseCall, respond: @escaping Respond<ProducerIDsInUseCall>) {
+    private func findPendingParticipants(_ call: PendingParticipantsCall, respond: @escaping Respond<PendingParticipantsCall>) {
         cores[owner(of: call.shard)].post { core in
             guard let shard = core.gateway.transactions[call.shard] else { return respond(nil) }
-            let reply: Reply<[Int64]> = { if case .success(let used) = $0 { respond(used) } else { respond(nil) } }
-            shard.perform(onFullDisk: true, reply: reply) { $0.producerIDsInUse(among: Set(call.producerIDs), reply: reply, &$1) }
+            let reply: Reply<[PendingParticipants]> = { if case .success(let found) = $0 { respond(found) } else { respond(nil) } }
+            shard.perform(onFullDisk: true, reply: reply) { $0.pendingParticipants(of: Set(call.producerIDs), reply: reply, &$1) }
         }
     }
 

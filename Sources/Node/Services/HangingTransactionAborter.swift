@@ -5,24 +5,39 @@ import Gateway
 import GroupCoordinator
 import PeerCalls
 import Storage
+import TransactionCoordinator
 
 /// Aborts hanging transactions in the partitions and group coordinator shards that a core leads. Confined to its core.
 ///
-/// An unclean election can make a transaction coordinator forget a transaction whose participants still have its records or offsets. No
-/// marker would ever end it. A producer id that no coordinator uses is never used again, so its transaction cannot commit any more.
+/// In an unclean election, a participant can lose a marker, and a coordinator can lose a transaction. A coordinator lists a participant
+/// from before its first record until after its marker. So a transaction hangs if it is open both before and after no coordinator lists it.
 final class HangingTransactionAborter {
+    /// A producer's transaction in one participant.
+    private struct Place: Hashable {
+        var participant: RaftGroupID
+        var producerID: Int64
+    }
+
+    /// Identifies the transaction that a round found.
+    private enum Found {
+        case records(lastOffset: Int64)
+        case offsets(number: UInt64)
+    }
+
     private static let timeout: Duration = .seconds(5)
 
     private let context: CoreContext
-    /// By producer id, the participants in which the current round has found an open transaction.
-    private var found: [Int64: [RaftGroupID]] = [:]
+    private var found: [Place: Found] = [:]
 
     init(_ context: CoreContext) { self.context = context }
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
         guard partition.isLeading, partition.lastStableOffset < partition.highWatermark else { return }
-        for producer in partition.producers.withOpenTransaction { found[producer, default: []].append(partition.group) }
+        for producer in partition.producers.withOpenTransaction {
+            guard let open = partition.producers.openTransaction(of: producer) else { continue }
+            found[Place(participant: partition.group, producerID: producer)] = .records(lastOffset: open.lastOffset)
+        }
     }
 
     /// Asks all transaction coordinators about the producers that have open transactions.
@@ -31,44 +46,58 @@ final class HangingTransactionAborter {
         let metadata = context.gateway.metadata
         guard metadata.featureLevel >= FeatureLevel.fencingAfterRecovery, let shards = metadata.transactionShards else { return }
         for shard in context.gateway.coordinators.all where shard.isLeading {
-            for producer in shard.image.transactional.producersWithOffsets { found[producer, default: []].append(shard.group) }
+            for open in shard.image.transactional.allOpen {
+                found[Place(participant: shard.group, producerID: open.producerID)] = .offsets(number: open.number)
+            }
         }
-        // Higher ids may still be assigned: see `ProducerIDBlock`.
-        let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
-        abortUnused(found.filter { $0.key < limit }, asking: shards.groups[...])
+        abortUnlisted(found, asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.
-    private func abortUnused(_ open: [Int64: [RaftGroupID]], asking shards: ArraySlice<RaftGroupID>) {
+    private func abortUnlisted(_ open: [Place: Found], asking shards: ArraySlice<RaftGroupID>) {
         guard !open.isEmpty else { return }
         guard let shard = shards.first else {
-            for (producer, participants) in open.sorted(by: { $0.key < $1.key }) {
-                for participant in participants { abort(of: producer, in: participant) }
-            }
+            let inOrder = open.sorted { ($0.key.participant, $0.key.producerID) < ($1.key.participant, $1.key.producerID) }
+            for (place, found) in inOrder { abort(found, in: place) }
             return
         }
         guard let leader = context.gateway.shared.leaders.leader(of: shard)?.node else { return }
-        let call = ProducerIDsInUseCall(shard: shard, producerIDs: open.keys.sorted())
+        let call = PendingParticipantsCall(shard: shard, producerIDs: Set(open.keys.map(\.producerID)).sorted())
         context.gateway.runtime.ask(for: Self.timeout) {
             context.node.peerClient.send(call, to: leader, done: $0)
         } done: { [weak self] response in
-            guard let used = (response ?? nil) ?? nil else { return }
-            var unused = open
-            for producer in used { unused[producer] = nil }
-            self?.abortUnused(unused, asking: shards.dropFirst())
+            guard let listed = (response ?? nil) ?? nil else { return }
+            var unlisted = open
+            for pending in listed {
+                for participant in pending.participants { unlisted[Place(participant: participant, producerID: pending.producerID)] = nil }
+            }
+            self?.abortUnlisted(unlisted, asking: shards.dropFirst())
         }
     }
 
-    private func abort(of producer: Int64, in participant: RaftGroupID) {
-        // The transaction may have ended in the normal way since it was found.
-        context.gateway.transactionParticipants.hasOpenTransaction(of: producer, in: participant) { [weak self] isOpen in
-            guard isOpen == true, let context = self?.context else { return }
-            let name = context.engine.partition(participant)?.name ?? "group coordinator shard \(participant)"
-            let end = TransactionEnd(producerID: producer, producerEpoch: .max, commits: false, serial: .max, coordinatorEpoch: 0)
-            context.gateway.transactionParticipants.endTransaction(end, in: participant) { [environment = context.environment] isWritten in
-                guard isWritten else { return }
-                environment.log(.warning, "\(name): aborted a hanging transaction of producer \(producer), which no coordinator knows")
+    /// Does nothing if the transaction has ended since it was found, as most have.
+    private func abort(_ found: Found, in place: Place) {
+        let (participant, producer) = (place.participant, place.producerID)
+        switch found {
+        case .records(let lastOffset):
+            guard let partition = context.engine.partition(participant), let open = partition.producers.openTransaction(of: producer),
+                open.lastOffset == lastOffset
+            else { return }
+            let end = TransactionEnd(producerID: producer, producerEpoch: open.epoch, commits: false, serial: 0, coordinatorEpoch: 0)
+            // The marker is proposed at once, so no batch of a later transaction gets in between. The next round retries a failure.
+            context.engine.endTransaction(end, in: participant) { [weak self, name = partition.name] result in
+                if case .success = result { self?.report(producer, in: name) }
+            }
+        case .offsets(let number):
+            guard context.gateway.coordinators[participant]?.image.transactional.open(of: producer) == number else { return }
+            let end = TransactionEnd(producerID: producer, producerEpoch: 0, commits: false, serial: number, coordinatorEpoch: 0)
+            context.gateway.transactionParticipants.endTransaction(end, in: participant) { [weak self] isWritten in
+                if isWritten { self?.report(producer, in: "group coordinator shard \(participant)") }
             }
         }
+    }
+
+    private func report(_ producer: Int64, in name: String) {
+        context.environment.log(.warning, "\(name): aborted a hanging transaction of producer \(producer), which no coordinator knows")
     }
 }

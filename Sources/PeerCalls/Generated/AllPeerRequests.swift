@@ -15,7 +15,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     JoinTransactionCall.self,  // 138
     OpenTransactionCall.self,  // 139
     ClientTracesCall.self,  // 140
-    ProducerIDsInUseCall.self,  // 141
+    PendingParticipantsCall.self,  // 141
     DiskReport.self,  // 150
     RepairCall.self,  // 151
     EndpointsCall.self,  // 160

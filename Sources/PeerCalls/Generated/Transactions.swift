@@ -136,10 +136,11 @@ package struct OpenTransactionCall: PeerCall {
     }
 }
 
-/// Requests those of the producer ids that a transaction coordinator shard still uses. The response is nil if the node does not lead it.
-package struct ProducerIDsInUseCall: PeerCall {
+/// Requests the participants that a transaction coordinator shard may still send a marker to. The response omits the producers that have
+/// none. It is nil if the node does not lead the shard.
+package struct PendingParticipantsCall: PeerCall {
     package static let kind: UInt8 = 141
-    package typealias Response = [Int64]?
+    package typealias Response = [PendingParticipants]?
     package typealias ResponseEncoding = OwnEncoding<Response>
     package static let responseRepeatsKind = true
     package static let failsWithNode = false
@@ -161,5 +162,18 @@ package struct ProducerIDsInUseCall: PeerCall {
     package func write(to writer: inout EntryWriter) {
         self.shard.write(to: &writer)
         self.producerIDs.write(to: &writer)
+    }
+}
+
+extension PendingParticipants: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let producerID = try Int64(from: &reader)
+        let participants = try [RaftGroupID](from: &reader)
+        self.init(producerID: producerID, participants: participants)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.producerID.write(to: &writer)
+        self.participants.write(to: &writer)
     }
 }

@@ -1,4 +1,5 @@
 package import Coordination
+package import Environment
 import KafkaProtocol
 
 /// One entry of a ListTransactions response.
@@ -6,6 +7,17 @@ package struct ListedTransaction: Sendable {
     package var name: String
     package var producerID: Int64
     package var phase: TransactionImage.Phase
+}
+
+/// The Raft groups that may still get a marker of a producer.
+package struct PendingParticipants: Equatable, Sendable {
+    package var producerID: Int64
+    package var participants: [RaftGroupID]
+
+    package init(producerID: Int64, participants: [RaftGroupID]) {
+        self.producerID = producerID
+        self.participants = participants
+    }
 }
 
 extension Transactions {
@@ -30,15 +42,19 @@ extension Transactions {
         return all
     }
 
-    /// Those of the producer ids that may still write or get a marker, sorted. This shard never uses any of the others again.
-    package func producerIDsInUse(among asked: Set<Int64>, reply: @escaping Reply<[Int64]>, _ decision: inout TransactionDecision) {
-        var used: Set<Int64> = []
+    /// The participants of these producers' open transactions, including those whose markers are still being written.
+    package func pendingParticipants(
+        of asked: Set<Int64>, reply: @escaping Reply<[PendingParticipants]>, _ decision: inout TransactionDecision
+    ) {
+        var found: [PendingParticipants] = []
         for (name, transaction) in image.transactions {
-            let producer = transaction.producer
-            if asked.contains(producer.id), producer.epoch < .max || isOpen(name, transaction) { used.insert(producer.id) }
-            if let ending = transaction.endedAs?.id, asked.contains(ending) { used.insert(ending) }
+            // Markers carry the former id if the end of the transaction rotated it.
+            for id in Set([transaction.producer.id, transaction.endedAs?.id].compactMap { $0 }) where asked.contains(id) {
+                let participants = transaction.participants.union(next[name]?.participants ?? [])
+                if !participants.isEmpty { found.append(PendingParticipants(producerID: id, participants: participants.sorted())) }
+            }
         }
-        decision.answer(reply, used.sorted())
+        decision.answer(reply, found.sorted { $0.producerID < $1.producerID })
     }
 
     /// ListTransactions.

@@ -65,11 +65,12 @@ import TransactionCoordinator
         }
     }
 
-    @Test func producerIDsInUse() throws {
-        let call = ProducerIDsInUseCall(shard: RaftGroupID(2048), producerIDs: [258])
+    @Test func pendingParticipants() throws {
+        let call = PendingParticipantsCall(shard: RaftGroupID(2048), producerIDs: [258])
         try expectRequest(call, "8d", "0000000000000800", "00000001", "0000000000000102")
-        try expectResponse(of: ProducerIDsInUseCall.self, [258], "8d01000000010000000000000102")
-        try expectResponse(of: ProducerIDsInUseCall.self, nil, "8d00")
+        let pending = [PendingParticipants(producerID: 258, participants: [RaftGroupID(4096)])]
+        try expectResponse(of: PendingParticipantsCall.self, pending, "8d01000000010000000000000102000000010000000000001000")
+        try expectResponse(of: PendingParticipantsCall.self, nil, "8d00")
     }
 
     @Test func whoLeavesAGroup() throws {

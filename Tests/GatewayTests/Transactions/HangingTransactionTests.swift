@@ -119,6 +119,24 @@ import Testing
         #expect(partition(on: 1)?.highWatermark == 2, "one marker is enough")
     }
 
+    /// For the coordinator, it is the same as if the participants had lost their markers in an unclean election.
+    @Test func aTransactionWhoseMarkersAreLostIsAbortedAndItsProducerContinues() throws {
+        try begin()
+        let identity = ProducerIdentity(id: producer.id, epoch: producer.epoch)
+        let abort = TransactionRecord.Change.ending(commits: false, endedAs: identity, producer: identity, former: nil, participants: nil)
+        for shard in cluster.members[1]?.cores.flatMap(\.gateway.transactions.all) ?? [] {
+            shard.submit {
+                $0.log(abort, of: Self.name, in: &$1)
+                $0.log(.ended, of: Self.name, in: &$1)
+            }
+        }
+        try waitForAbort()
+        try begin()
+        #expect(producer.id == identity.id)
+        #expect(try commit() == .none)
+        try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1"] && stableOffset() == 1 }
+    }
+
     @Test func aRecoveryFencesTheProducerAlsoIfTheSurvivorRestartsAtOnce() throws {
         try begin()
         for id in [2, 3] as [Int32] { try cluster.stop(id) }

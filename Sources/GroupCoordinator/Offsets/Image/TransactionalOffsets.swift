@@ -30,10 +30,12 @@ package struct TransactionalOffsets: Equatable, Sendable {
     func hasEnded(_ transaction: GroupTransaction) -> Bool { (producers[transaction.producerID]?.ended ?? 0) >= transaction.number }
 
     /// The number of the producer's transaction that has pending offsets here; nil if there is none.
-    func open(of producer: Int64) -> UInt64? { producers[producer]?.open }
+    package func open(of producer: Int64) -> UInt64? { producers[producer]?.open }
 
-    /// The ids of the producers that have pending offsets here, in no order.
-    package var producersWithOffsets: [Int64] { producers.compactMap { $1.open == nil ? nil : $0 } }
+    /// The transactions that have pending offsets here, in no order.
+    package var allOpen: [GroupTransaction] {
+        producers.compactMap { id, producer in producer.open.map { GroupTransaction(producerID: id, number: $0) } }
+    }
 
     /// The groups for which the producer's open transaction has pending offsets.
     func groups(of producer: Int64) -> [String] { producers[producer]?.groups.sorted().map(\.text) ?? [] }

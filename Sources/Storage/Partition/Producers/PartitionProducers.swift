@@ -22,6 +22,11 @@ package final class PartitionProducers {
     /// The ids of the producers that have an open transaction here, in no order.
     package var withOpenTransaction: [Int64] { partition.image.producers.byID.compactMap { $1.transactionStart == nil ? nil : $0 } }
 
+    /// The epoch and the last offset of a producer's open transaction, including what is in flight; nil if it has none.
+    package func openTransaction(of id: Int64) -> (epoch: Int16, lastOffset: Int64)? {
+        pendingState(of: id).flatMap { $0.transactionStart == nil ? nil : ($0.epoch, $0.newestOffset) }
+    }
+
     /// See ``StorageEngine/producers(in:done:)``.
     func summaries() -> Result<[ProducerSummary], StorageError> {
         guard partition.isLeading else { return .failure(.notLeader(leader: partition.isRemoved ? nil : partition.leader)) }
