@@ -151,7 +151,9 @@ def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cl
     for node in cluster.nodes[:3]:
         lose_disk(node)
     for node in cluster.nodes[:3]:
+        # Started together, the three could bootstrap a new cluster before node 4 reaches them.
         node.launch()
+        until("node 4 has reached the node", lambda node=node: "node 4 is reachable" in node.log_tail().rsplit("--- ", 1)[-1])
     assert survivor.says("martlet cluster recover --execute", 60)
     until("the cluster is recovered", lambda: "__transaction_state-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
     for node in cluster.nodes:
