@@ -50,7 +50,9 @@ final class HangingTransactionAborter {
                 found[Place(participant: shard.group, producerID: open.producerID)] = .offsets(number: open.number)
             }
         }
-        abortUnlisted(found, asking: shards.groups[...])
+        // No coordinator has assigned a higher id (see `ProducerIDBlock`). A caller of the engine that writes its own markers may use one.
+        let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
+        abortUnlisted(found.filter { $0.key.producerID < limit }, asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.
