@@ -55,7 +55,11 @@ struct SickDisks {
         let first = world.clients.count
         for group in world.groups { world.add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 1, random: $1) } }
         try wait(5, "no write reaches the hanging disk") { victim.alive?.node.journalWaitingBytes ?? 0 > 0 }
-        try world.run(until: world.queue.now + Self.takeoverMax)
+        let deadline = world.queue.now + Self.takeoverMax
+        // At the deadline a group may be in the middle of an ordinary transfer between healthy nodes, so look a little earlier too.
+        try world.run(until: deadline - 100_000_000)
+        let ledEarlier = groupsLed(without: victim)
+        try world.run(until: deadline)
         guard victim.alive?.node.problems.all.contains(where: { $0.kind == .slowDisk }) ?? false else {
             throw SimulationFailure(.liveness, "node \(victim.index) does not report its hanging disk")
         }
@@ -64,7 +68,7 @@ struct SickDisks {
                 // A slow network delays the transfer and the election too.
                 let isNetworkSlow = world.profile.delayMax > .milliseconds(30)
                 try wait(isNetworkSlow ? 2 : 0, "no healthy node leads group \(group) while the disk of node \(victim.index) hangs") {
-                    world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }.contains { $0.replication.isLed(group) }
+                    ledEarlier.contains(group) || groupsLed(without: victim).contains(group)
                 }
             }
         }
@@ -72,6 +76,11 @@ struct SickDisks {
         try wait(60, "node \(victim.index) does not recover") { victim.alive?.node.problems.all.isEmpty ?? false }
         // Let the node take its leaderships back.
         try world.run(until: world.queue.now + 3_000_000_000)
+    }
+
+    private func groupsLed(without victim: SimulatedNode) -> Set<RaftGroupID> {
+        let cores = world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }
+        return Set(cores.flatMap { $0.replication.groups.filter($0.replication.isLed) })
     }
 
     private var isEveryVoterPresent: Bool {
