@@ -4,7 +4,7 @@ import contextlib
 import time
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, TopicPartition
 
 from adapters.confluent import Confluent
 from harness.cluster import Cluster
@@ -121,6 +121,28 @@ def test_librdkafka_reads_its_new_partitions_when_the_coordinator_has_just_moved
         message = consumer.poll(DEADLINE)
         assert message is not None and message.error() is None, message and message.error()
         assert message.value() == b"x"
+
+
+def test_librdkafka_finds_the_new_coordinator_after_its_heartbeats_have_stopped(new_cluster):
+    """A static member that exceeds max.poll.interval.ms does not leave, so its connection still looks like a member's."""
+    cluster, group = new_cluster(config={"group.initial.rebalance.delay.ms": 0}), fresh("g")
+    topic(cluster, "t", 1)
+    settings = {"group.instance.id": "static", "max.poll.interval.ms": 6000, "session.timeout.ms": 6000, "heartbeat.interval.ms": 500}
+    with contextlib.closing(Consumer({"bootstrap.servers": cluster.address, "group.id": group, "log_level": 0, **settings})) as consumer:
+        consumer.subscribe(["t"])
+        until("it has its partition", lambda: consumer.poll(0.1) is None and consumer.assignment())
+        time.sleep(8)
+        former = cluster.coordinator(group)
+        former.martlet("cluster", "drain", str(cluster.nodes.index(former) + 1))
+        until("the coordinator has moved", lambda: cluster.coordinator(group) is not former)
+
+        def reads_its_offset() -> bool:
+            try:
+                return consumer.committed([TopicPartition("t", 0)], 1)[0].error is None
+            except KafkaException:
+                return False
+
+        until("OffsetFetch reaches the new coordinator", reads_its_offset, 40)
 
 
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):

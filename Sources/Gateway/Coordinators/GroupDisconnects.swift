@@ -44,7 +44,7 @@ final class GroupDisconnects {
         // Non-members also commit offsets. Only in JoinGroup does an empty id mean a future member.
         if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
             if session.members.isEmpty { memberConnectionCount += 1 }
-            session.spoke(for: member, of: group, max: shared.limits.groups.membersPerConnectionMax)
+            session.spoke(for: member, of: group, max: shared.limits.groups.membersPerConnectionMax, at: request.receivedAt)
         }
         return session.client
     }

@@ -28,6 +28,8 @@ final class GroupSession {
     private var software: ClientSoftware?
     /// The members that have used this connection, the latest last. The length is bounded.
     private(set) var members: [Member] = []
+    /// When one of the members last sent a request.
+    private(set) var lastMemberRequest = Instant.origin
     var held: Held?
 
     init(_ connection: Connection, clientID: String?) {
@@ -51,7 +53,8 @@ final class GroupSession {
     }
 
     /// Records that a member has used the connection. The id is empty for a member that has not been assigned one yet.
-    func spoke(for member: String, of group: String, max: Int) {
+    func spoke(for member: String, of group: String, max: Int, at now: Instant) {
+        lastMemberRequest = now
         let member = Member(group: group, id: member)
         if members.last == member { return }
         members.removeAll { $0 == member || ($0.id.isEmpty && $0.group.hasSameBytes(as: group)) }

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Coordination
+import Environment
 import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
@@ -11,6 +12,8 @@ import KafkaProtocol
 /// - From v8, on request: the offset history instead of the offsets (`IncludeHistory`, a Martlet extension).
 struct OffsetFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
+    /// Five of librdkafka's default heartbeat intervals. A member that has been silent for longer may never send another heartbeat.
+    private static let memberSilenceMax: Duration = .seconds(15)
 
     let cluster: ClusterState
     let accessControl: AccessControl
@@ -78,6 +81,7 @@ struct OffsetFetchHandler: RequestHandler {
         let code = ErrorCode(error, to: request.apiKey)
         guard code == .notCoordinator || code == .coordinatorNotAvailable, !request.connection.isForwarded,
             let session = request.connection.groupSession, session.client.holding == .timesOut,
+            request.receivedAt < session.lastMemberRequest + memberSilenceMax,
             session.members.contains(where: { $0.group.hasSameBytes(as: group) })
         else { return code }
         return .coordinatorLoadInProgress
