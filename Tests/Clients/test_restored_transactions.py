@@ -191,7 +191,7 @@ def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster
         node.start()
     until("the partitions are recovered", lambda: "-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
     for kind, name in names.items():
-        assert survivor.says(f"{name}-0: aborted a hanging transaction", 60)
         with running(kind(cluster, name)) as client:
             client.do("begin", "write later", "commit")
+        assert survivor.says(f"{name}-0: aborted a hanging transaction")
         until("consumers get the later transaction", lambda name=name: committed(cluster, name) == [b"kept", b"later"])

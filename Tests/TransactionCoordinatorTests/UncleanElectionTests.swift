@@ -72,6 +72,16 @@ import Testing
         #expect(host.told.last?.commits == false && host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)])
     }
 
+    @Test func aTransactionWithOnlyCarriedOverParticipantsIsAborted() throws {
+        host.level = FeatureLevel.carriedParticipants.lowerBound
+        let next = try #require(host.end(try begin(), commits: true, raisesEpoch: true)).get()
+        host.write()
+        #expect(host.join(next, [5000]) == .none)
+        host.level = .fencingAfterRecovery
+        try recover()
+        #expect(host.told.last?.commits == false && host.told.last?.participants == [RaftGroupID(5000)])
+    }
+
     @Test func aProducerIDThatRotatesHasParticipantsUntilItsMarkersAreWritten() throws {
         let last = ProducerIdentity(id: 8, epoch: .max - 1)
         host.perform { $0.log(.initialized(last, former: nil, timeoutMilliseconds: 60_000), of: "t", in: &$1) }

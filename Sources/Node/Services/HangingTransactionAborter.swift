@@ -20,8 +20,16 @@ final class HangingTransactionAborter {
 
     /// Identifies the transaction that a round found.
     private enum Found {
-        case records(lastOffset: Int64)
+        case records(epoch: Int16, firstOffset: Int64)
         case offsets(number: UInt64)
+
+        /// False if the coordinator lists the participant only for a later transaction.
+        func isCovered(by pending: PendingParticipants) -> Bool {
+            switch self {
+            case .records(let epoch, _): epoch >= pending.epochMin
+            case .offsets(let number): number >= pending.numberMin
+            }
+        }
     }
 
     private static let timeout: Duration = .seconds(5)
@@ -34,9 +42,8 @@ final class HangingTransactionAborter {
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
         guard partition.isLeading, partition.lastStableOffset < partition.highWatermark else { return }
-        for producer in partition.producers.withOpenTransaction {
-            guard let open = partition.producers.openTransaction(of: producer) else { continue }
-            found[Place(participant: partition.group, producerID: producer)] = .records(lastOffset: open.lastOffset)
+        for (producer, epoch, firstOffset) in partition.producers.openTransactions {
+            found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, firstOffset: firstOffset)
         }
     }
 
@@ -71,7 +78,10 @@ final class HangingTransactionAborter {
             guard let listed = (response ?? nil) ?? nil else { return }
             var unlisted = open
             for pending in listed {
-                for participant in pending.participants { unlisted[Place(participant: participant, producerID: pending.producerID)] = nil }
+                for participant in pending.participants {
+                    let place = Place(participant: participant, producerID: pending.producerID)
+                    if unlisted[place]?.isCovered(by: pending) == true { unlisted[place] = nil }
+                }
             }
             self?.abortUnlisted(unlisted, asking: shards.dropFirst())
         }
@@ -81,25 +91,24 @@ final class HangingTransactionAborter {
     private func abort(_ found: Found, in place: Place) {
         let (participant, producer) = (place.participant, place.producerID)
         switch found {
-        case .records(let lastOffset):
-            guard let partition = context.engine.partition(participant), let open = partition.producers.openTransaction(of: producer),
-                open.lastOffset == lastOffset
+        case .records(let epoch, let firstOffset):
+            guard let partition = context.engine.partition(participant), partition.producers.transactionStart(of: producer) == firstOffset
             else { return }
-            let end = TransactionEnd(producerID: producer, producerEpoch: open.epoch, commits: false, serial: 0, coordinatorEpoch: 0)
+            let end = TransactionEnd(producerID: producer, producerEpoch: epoch, commits: false, serial: 0, coordinatorEpoch: 0)
             // The marker is proposed at once, so no batch of a later transaction gets in between. The next round retries a failure.
             context.engine.endTransaction(end, in: participant) { [weak self, name = partition.name] result in
-                if case .success = result { self?.report(producer, in: name) }
+                if case .success = result { self?.report("\(producer) that began at offset \(firstOffset)", in: name) }
             }
         case .offsets(let number):
             guard context.gateway.coordinators[participant]?.image.transactional.open(of: producer) == number else { return }
             let end = TransactionEnd(producerID: producer, producerEpoch: 0, commits: false, serial: number, coordinatorEpoch: 0)
             context.gateway.transactionParticipants.endTransaction(end, in: participant) { [weak self] isWritten in
-                if isWritten { self?.report(producer, in: "group coordinator shard \(participant)") }
+                if isWritten { self?.report("\(producer)", in: "group coordinator shard \(participant)") }
             }
         }
     }
 
-    private func report(_ producer: Int64, in name: String) {
-        context.environment.log(.warning, "\(name): aborted a hanging transaction of producer \(producer), which no coordinator knows")
+    private func report(_ producer: String, in name: String) {
+        context.environment.log(.warning, "\(name): aborted a hanging transaction of producer \(producer); it may be committed elsewhere")
     }
 }

@@ -168,12 +168,16 @@ package struct PendingParticipantsCall: PeerCall {
 extension PendingParticipants: PeerValue {
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let producerID = try Int64(from: &reader)
+        let epochMin = try Int16(from: &reader)
+        let numberMin = try UInt64(from: &reader)
         let participants = try [RaftGroupID](from: &reader)
-        self.init(producerID: producerID, participants: participants)
+        self.init(producerID: producerID, epochMin: epochMin, numberMin: numberMin, participants: participants)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.producerID.write(to: &writer)
+        self.epochMin.write(to: &writer)
+        self.numberMin.write(to: &writer)
         self.participants.write(to: &writer)
     }
 }

@@ -92,7 +92,8 @@ extension TransactionImage {
     /// epoch of the old one. A commit or abort that is already decided still completes.
     fileprivate mutating func fenceForGood(at time: WallTime) {
         let fenced = ProducerIdentity(id: producer.id, epoch: .max)
-        if phase == .ongoing {
+        // A transaction with only carried-over participants may have begun without a log record.
+        if endedAs == nil, phase == .ongoing || !carried.isEmpty {
             participants.formUnion(carried)
             decide(commits: false, fenced, fenced, nil, nil, at: time)
         }

@@ -12,10 +12,15 @@ package struct ListedTransaction: Sendable {
 /// The Raft groups that may still get a marker of a producer.
 package struct PendingParticipants: Equatable, Sendable {
     package var producerID: Int64
+    /// The transactions with a lower epoch or number have ended, and get no more markers.
+    package var epochMin: Int16
+    package var numberMin: UInt64
     package var participants: [RaftGroupID]
 
-    package init(producerID: Int64, participants: [RaftGroupID]) {
+    package init(producerID: Int64, epochMin: Int16, numberMin: UInt64, participants: [RaftGroupID]) {
         self.producerID = producerID
+        self.epochMin = epochMin
+        self.numberMin = numberMin
         self.participants = participants
     }
 }
@@ -51,7 +56,10 @@ extension Transactions {
             // Markers carry the former id if the end of the transaction rotated it.
             for id in Set([transaction.producer.id, transaction.endedAs?.id].compactMap { $0 }) where asked.contains(id) {
                 let participants = transaction.participants.union(next[name]?.participants ?? [])
-                if !participants.isEmpty { found.append(PendingParticipants(producerID: id, participants: participants.sorted())) }
+                guard !participants.isEmpty else { continue }
+                // A marker that is being written ends whatever a participant has open.
+                let (epoch, number) = transaction.endedAs == nil ? (transaction.producer.epoch, transaction.serial + 1) : (0, 0)
+                found.append(PendingParticipants(producerID: id, epochMin: epoch, numberMin: number, participants: participants.sorted()))
             }
         }
         decision.answer(reply, found.sorted { $0.producerID < $1.producerID })

@@ -68,8 +68,9 @@ import TransactionCoordinator
     @Test func pendingParticipants() throws {
         let call = PendingParticipantsCall(shard: RaftGroupID(2048), producerIDs: [258])
         try expectRequest(call, "8d", "0000000000000800", "00000001", "0000000000000102")
-        let pending = [PendingParticipants(producerID: 258, participants: [RaftGroupID(4096)])]
-        try expectResponse(of: PendingParticipantsCall.self, pending, "8d01000000010000000000000102000000010000000000001000")
+        let pending = [PendingParticipants(producerID: 258, epochMin: 3, numberMin: 4, participants: [RaftGroupID(4096)])]
+        let bytes = "8d0100000001" + "0000000000000102" + "0003" + "0000000000000004" + "00000001" + "0000000000001000"
+        try expectResponse(of: PendingParticipantsCall.self, pending, bytes)
         try expectResponse(of: PendingParticipantsCall.self, nil, "8d00")
     }
 

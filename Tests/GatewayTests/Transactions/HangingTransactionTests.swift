@@ -42,33 +42,50 @@ import Testing
         try cluster.advance(by: .seconds(3))
     }
 
-    private func begin() throws {
-        let initialize = InitProducerIdRequest.with {
+    private func initialize() throws {
+        let request = InitProducerIdRequest.with {
             ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (Self.name, 600_000, -1, -1)
         }
         try cluster.run(until: "the producer has an id") {
-            let response: InitProducerIdResponse = try cluster.send(initialize, version: 5)
+            let response: InitProducerIdResponse = try cluster.send(request, version: 5)
             producer = (response.producerId, response.producerEpoch)
             return response.errorCode.isNone
         }
+    }
+
+    private func write(sequence: Int32 = 0) throws -> ErrorCode? {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer.id, producer.epoch, 0, true)
+        (options.producerID, options.producerEpoch) = producer
+        (options.baseSequence, options.isTransactional) = (sequence, true)
         var builder = RecordBatchBuilder(options)
         try builder.append(key: ByteBuffer(string: "debit"), value: ByteBuffer(string: "1"), timestamp: timestamp)
         let batch = try builder.finish()
-        let produce = ProduceRequest.with {
+        let request = ProduceRequest.with {
             ($0.transactionalId, $0.acks, $0.timeoutMs) = (Self.name, -1, 1000)
             $0.topicData = [.with { ($0.name, $0.partitionData) = ("kv", [.with { $0.records = .bytes(batch) }]) }]
         }
-        let produced: ProduceResponse = try cluster.send(produce, version: 12)
-        try #require(produced.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none])
-        let commit = TxnOffsetCommitRequest.with {
+        return (try cluster.send(request, version: 12) as ProduceResponse).responses.first?.partitionResponses.first?.errorCode
+    }
+
+    private func commitOffset() throws -> ErrorCode? {
+        let request = TxnOffsetCommitRequest.with {
             ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (Self.name, "g", producer.id, producer.epoch)
             $0.topics = [.with { ($0.name, $0.partitions) = ("kv", [.with { $0.committedOffset = 1 }]) }]
         }
-        let committed: TxnOffsetCommitResponse = try cluster.send(commit, version: 5)
-        try #require(committed.topics.flatMap(\.partitions).map(\.errorCode) == [.none])
+        return (try cluster.send(request, version: 5) as TxnOffsetCommitResponse).topics.first?.partitions.first?.errorCode
+    }
+
+    private func begin() throws {
+        try initialize()
+        try #require(try write() == ErrorCode.none && commitOffset() == ErrorCode.none)
         try cluster.advance(by: .seconds(1))
+    }
+
+    /// Changes the transactional id in its coordinator without sending a marker.
+    private func logInCoordinators(_ changes: TransactionRecord.Change...) {
+        for shard in cluster.members[1]?.cores.flatMap(\.gateway.transactions.all) ?? [] {
+            shard.submit { for change in changes { $0.log(change, of: Self.name, in: &$1) } }
+        }
     }
 
     private func commit() throws -> ErrorCode {
@@ -111,29 +128,35 @@ import Testing
 
     @Test func aTransactionThatItsCoordinatorHasForgottenIsAborted() throws {
         try begin()
-        for shard in cluster.members[1]?.cores.flatMap(\.gateway.transactions.all) ?? [] {
-            shard.submit { $0.log(.forgotten, of: Self.name, in: &$1) }
-        }
+        logInCoordinators(.forgotten)
         try waitForAbort()
         try cluster.advance(by: .seconds(15))
         #expect(partition(on: 1)?.highWatermark == 2, "one marker is enough")
     }
 
-    /// For the coordinator, it is the same as if the participants had lost their markers in an unclean election.
-    @Test func aTransactionWhoseMarkersAreLostIsAbortedAndItsProducerContinues() throws {
+    @Test func aForgottenTransactionIsAbortedWhileItsProducerKeepsWriting() throws {
         try begin()
-        let identity = ProducerIdentity(id: producer.id, epoch: producer.epoch)
-        let abort = TransactionRecord.Change.ending(commits: false, endedAs: identity, producer: identity, former: nil, participants: nil)
-        for shard in cluster.members[1]?.cores.flatMap(\.gateway.transactions.all) ?? [] {
-            shard.submit {
-                $0.log(abort, of: Self.name, in: &$1)
-                $0.log(.ended, of: Self.name, in: &$1)
-            }
+        logInCoordinators(.forgotten)
+        var (sequence, code): (Int32, ErrorCode?) = (1, ErrorCode.none)
+        try cluster.run(until: "a batch is rejected") {
+            code = try write(sequence: sequence)
+            sequence += 1
+            return code != ErrorCode.none
         }
-        try waitForAbort()
+        #expect(code == .invalidProducerIdMapping)
+        try cluster.run(until: "the marker is written") { partition(on: 1)?.lastStableOffset == Int64(sequence) }
+        #expect(try committed(on: 1).isEmpty)
+    }
+
+    /// The coordinator lists both participants again, for the next transaction, before the first round looks at them.
+    @Test func aTransactionWhoseMarkersAreLostIsAbortedAndTheNextOneCommits() throws {
         try begin()
-        #expect(producer.id == identity.id)
-        #expect(try commit() == .none)
+        let first = ProducerIdentity(id: producer.id, epoch: producer.epoch)
+        logInCoordinators(.ending(commits: false, endedAs: first, producer: first, former: nil, participants: nil), .ended)
+        try initialize()
+        try #require(try producer.id == first.id && write() != ErrorCode.none && commitOffset() != ErrorCode.none)
+        try waitForAbort()
+        #expect(try write() == ErrorCode.none && commitOffset() == ErrorCode.none && commit() == .none)
         try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1"] && stableOffset() == 1 }
     }
 

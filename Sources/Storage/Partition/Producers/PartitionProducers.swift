@@ -19,13 +19,13 @@ package final class PartitionProducers {
     /// The producer as it will be when everything in flight is committed.
     func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
 
-    /// The ids of the producers that have an open transaction here, in no order.
-    package var withOpenTransaction: [Int64] { partition.image.producers.byID.compactMap { $1.transactionStart == nil ? nil : $0 } }
-
-    /// The epoch and the last offset of a producer's open transaction, including what is in flight; nil if it has none.
-    package func openTransaction(of id: Int64) -> (epoch: Int16, lastOffset: Int64)? {
-        pendingState(of: id).flatMap { $0.transactionStart == nil ? nil : ($0.epoch, $0.newestOffset) }
+    /// The transactions that are open in the committed log, in no order.
+    package var openTransactions: [(producerID: Int64, epoch: Int16, firstOffset: Int64)] {
+        partition.image.producers.byID.compactMap { id, state in state.transactionStart.map { (id, state.epoch, $0) } }
     }
+
+    /// The first offset of a producer's open transaction, counting batches and markers in flight; nil if it has none.
+    package func transactionStart(of id: Int64) -> Int64? { pendingState(of: id)?.transactionStart }
 
     /// See ``StorageEngine/producers(in:done:)``.
     func summaries() -> Result<[ProducerSummary], StorageError> {
