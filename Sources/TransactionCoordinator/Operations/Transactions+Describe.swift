@@ -52,14 +52,14 @@ extension Transactions {
         of asked: Set<Int64>, reply: @escaping Reply<[PendingParticipants]>, _ decision: inout TransactionDecision
     ) {
         var found: [PendingParticipants] = []
-        for (name, transaction) in image.transactions {
+        for (name, transaction) in image.transactions where transaction.endedAs != nil || isOpen(name, transaction) {
+            let participants = transaction.participants.union(next[name]?.participants ?? []).sorted()
+            guard !participants.isEmpty else { continue }
+            // A marker that is being written ends whatever a participant has open.
+            let (epoch, number) = transaction.endedAs == nil ? (transaction.producer.epoch, transaction.serial + 1) : (0, 0)
             // Markers carry the former id if the end of the transaction rotated it.
-            for id in Set([transaction.producer.id, transaction.endedAs?.id].compactMap { $0 }) where asked.contains(id) {
-                let participants = transaction.participants.union(next[name]?.participants ?? [])
-                guard !participants.isEmpty else { continue }
-                // A marker that is being written ends whatever a participant has open.
-                let (epoch, number) = transaction.endedAs == nil ? (transaction.producer.epoch, transaction.serial + 1) : (0, 0)
-                found.append(PendingParticipants(producerID: id, epochMin: epoch, numberMin: number, participants: participants.sorted()))
+            for id in asked.intersection([transaction.producer.id, transaction.endedAs?.id ?? transaction.producer.id]) {
+                found.append(PendingParticipants(producerID: id, epochMin: epoch, numberMin: number, participants: participants))
             }
         }
         decision.answer(reply, found.sorted { $0.producerID < $1.producerID })
