@@ -150,13 +150,18 @@ def lose_disk(node: Node) -> None:
     shutil.rmtree(node.directory / "data")
 
 
+def has_reached(node: Node, other: int) -> bool:
+    """Whether a node has had contact with another since its last start."""
+    return f"node {other} is reachable" in node.log_tail().rsplit("--- ", 1)[-1]
+
+
 def go_on_with(survivor: Node, cluster: Cluster) -> None:
     """Starts the other nodes, whose disks are empty, and gives up what they had."""
     others = [node for node in cluster.nodes if node is not survivor]
     for node in others:
         node.launch()
     end = time.monotonic() + 30
-    while not all("node 1 is reachable" in node.log_tail().rsplit("--- ", 1)[-1] for node in others):
+    while not all(has_reached(node, 1) for node in others):
         assert time.monotonic() < end, "the nodes do not find each other"
         time.sleep(0.1)
     command(survivor, "recover", "--execute")

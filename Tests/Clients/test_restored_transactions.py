@@ -15,7 +15,7 @@ from harness.contents import read_to_end
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from test_cluster import topic
-from test_majority import go_on_with, lose_disk
+from test_majority import go_on_with, has_reached, lose_disk
 
 pytestmark = pytest.mark.sleeps(seconds=30)
 
@@ -94,6 +94,15 @@ def new_names(cluster: Cluster) -> dict[type[Client], str]:
     return names
 
 
+def new_names_on(cluster: Cluster, replicas: list[int]) -> dict[type[Client], str]:
+    """Like `new_names`, with each topic on these nodes."""
+    names = {kind: fresh("payments") for kind in CLIENTS}
+    admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
+    for created in admin.create_topics([NewTopic(name, 1, replica_assignment=[replicas]) for name in names.values()]).values():
+        created.result(DEADLINE)
+    return names
+
+
 def committed(cluster: Cluster, name: str) -> list[bytes]:
     return [record.value() for record in read_to_end(cluster.address, [(name, 0)], "read_committed")[name, 0]]
 
@@ -141,10 +150,8 @@ def test_a_producer_from_before_a_restore_is_fenced_by_the_next_one(new_cluster:
 def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cluster: Callable[..., Cluster]) -> None:
     """The partitions are on node 4, and all replicas of the coordinators are on the other nodes."""
     cluster = new_cluster()
-    survivor, admin = cluster.add(), AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
-    names = {kind: fresh("payments") for kind in CLIENTS}
-    for created in admin.create_topics([NewTopic(name, 1, replica_assignment=[[4]]) for name in names.values()]).values():
-        created.result(DEADLINE)
+    survivor = cluster.add()
+    names = new_names_on(cluster, [4])
     for kind, name in names.items():
         with running(kind(cluster, name)) as client:
             client.do("begin", "write kept", "commit", "begin", "write hanging")
@@ -153,7 +160,7 @@ def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cl
     for node in cluster.nodes[:3]:
         # Started together, the three could bootstrap a new cluster before node 4 reaches them.
         node.launch()
-        until("node 4 has reached the node", lambda node=node: "node 4 is reachable" in node.log_tail().rsplit("--- ", 1)[-1])
+        until("node 4 has reached the node", lambda node=node: has_reached(node, 4))
     assert survivor.says("martlet cluster recover --execute", 60)
     until("the cluster is recovered", lambda: "__transaction_state-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
     for node in cluster.nodes:
@@ -171,10 +178,7 @@ def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster
     """Node 3 misses the commit markers, and then has the only replica of the partitions. The coordinators lose nothing."""
     cluster = new_cluster()
     survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
-    admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
-    names = {kind: fresh("payments") for kind in CLIENTS}
-    for created in admin.create_topics([NewTopic(name, 1, replica_assignment=[[3, 4, 5]]) for name in names.values()]).values():
-        created.result(DEADLINE)
+    names = new_names_on(cluster, [3, 4, 5])
     cluster.wait_whole()
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()]

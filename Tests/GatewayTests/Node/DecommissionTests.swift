@@ -28,18 +28,7 @@ import Testing
         return cluster
     }
 
-    private func beginDecommission(_ cluster: ClusterFixture) throws {
-        let request = IncrementalAlterConfigsRequest.with {
-            $0.resources = [
-                .with { resource in
-                    (resource.resourceType, resource.resourceName) = (4, "3")
-                    resource.configs = [.with { ($0.name, $0.value) = ("node.state", "leaving") }]
-                }
-            ]
-        }
-        let response: IncrementalAlterConfigsResponse = try cluster.send(request, version: 1)
-        try #require(response.responses.map(\.errorCode) == [.none])
-    }
+    private func beginDecommission(_ cluster: ClusterFixture) throws { try cluster.setState("leaving", ofNodes: [3]) }
 
     /// - Parameter replicas: nil cancels the reassignment.
     private func reassign(to replicas: [Int32]?, _ cluster: ClusterFixture) throws {

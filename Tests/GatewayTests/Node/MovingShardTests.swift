@@ -18,16 +18,7 @@ import Testing
 
         try cluster.run(until: "the shard is on all nodes") { placement == [1, 2, 3, 4] && replica(on: 3) != nil }
         try cluster.advance(by: .seconds(5))
-        let request = IncrementalAlterConfigsRequest.with {
-            $0.resources = [
-                .with { resource in
-                    (resource.resourceType, resource.resourceName) = (4, "3")
-                    resource.configs = [.with { ($0.name, $0.value) = ("node.state", "leaving") }]
-                }
-            ]
-        }
-        let response: IncrementalAlterConfigsResponse = try cluster.send(request, version: 1)
-        try #require(response.responses.map(\.errorCode) == [.none])
+        try cluster.setState("leaving", ofNodes: [3])
         try cluster.run(until: "the controller moves the shard") { placement == [1, 2, 4] }
         try #require(replica(on: 3)?.configuration.voters.map(\.node.rawValue).sorted() == [1, 2, 3, 4])
         let leader = try #require(replica(on: 3)?.leader?.node.rawValue)

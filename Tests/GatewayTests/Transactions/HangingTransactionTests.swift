@@ -22,25 +22,12 @@ import Testing
     init() throws {
         super.init(try ClusterFixture(nodes: 3))
         try create(on: [1], policy: "delete")
-        try drainOtherNodes()
+        // Node 1 serves the client, so it must lead every coordinator.
+        try cluster.setState("drained", ofNodes: [2, 3])
+        try cluster.advance(by: .seconds(3))
     }
 
     private var transactionShards: [RaftGroupID] { cluster.members[1]?.cores[0].gateway.metadata.transactionShards?.groups ?? [] }
-
-    /// Node 1 serves the client, so it must lead every coordinator.
-    private func drainOtherNodes() throws {
-        let request = IncrementalAlterConfigsRequest.with {
-            $0.resources = ["2", "3"].map { node in
-                .with {
-                    ($0.resourceType, $0.resourceName) = (4, node)
-                    $0.configs = [.with { ($0.name, $0.value) = ("node.state", "drained") }]
-                }
-            }
-        }
-        let response: IncrementalAlterConfigsResponse = try cluster.send(request, version: 1)
-        try #require(response.responses.map(\.errorCode) == [.none, .none])
-        try cluster.advance(by: .seconds(3))
-    }
 
     private func initialize() throws {
         let request = InitProducerIdRequest.with {
