@@ -57,6 +57,23 @@ import Testing
         try cluster.run(until: "the shard has its replicas again") { underReplicatedShards() == [0, 0, 0] }
     }
 
+    /// Without a timeout to wait in, the election must still not be called unnecessary.
+    @Test(arguments: [(20_000, ErrorCode.none), (100, .eligibleLeadersNotAvailable)] as [(Int32, ErrorCode)])
+    func anUncleanElectionWaitsForALeaderThatHasNotNoticedTheLoss(timeout: Int32, expected: ErrorCode) throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        try cluster.setState("drained", ofNodes: [2, 3])
+        try cluster.advance(by: .seconds(3))
+        for id in [2, 3] as [Int32] { try cluster.stop(id) }
+        for id in [2, 3] as [Int32] { try cluster.startEmpty(id) }
+        try cluster.advance(by: .milliseconds(200))
+        try #require(cluster.members[1]?.node.gateway.leaders.leader(of: .metadata)?.node == NodeID(1))
+        let request = ElectLeadersRequest.with {
+            ($0.electionType, $0.timeoutMs, $0.topicPartitions) = (1, timeout, [.with { $0.topic = "__cluster_metadata" }])
+        }
+        let response: ElectLeadersResponse = try cluster.send(request, version: 2)
+        #expect(response.replicaElectionResults.flatMap(\.partitionResult).map(\.errorCode) == [expected])
+    }
+
     @Test func aNodeThatIsOnlyDownIsNotLost() throws {
         let cluster = try ClusterFixture(nodes: 3)
         try cluster.stop(2)

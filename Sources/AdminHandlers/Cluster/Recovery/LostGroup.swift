@@ -27,6 +27,12 @@ struct LostGroup {
     /// The highest known term.
     var lastTerm: Term
 
+    /// Whether the nodes of too many voters have responded without their replicas. A leader takes an election timeout to notice that.
+    var hasLostMajority: Bool {
+        guard let best = reports.mostComplete, best.voters.contains(best.member) else { return false }
+        return best.voters.count { !present.contains($0.node) || mayReturn($0) } <= best.voters.count / 2
+    }
+
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
         // The most complete log also has the newest list of voters.

@@ -45,12 +45,15 @@ final class UncleanElection {
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
     private var isDecided = false
+    /// The groups that have lost their majority, but whose leader has not stepped down yet.
+    private var stillLed: Set<RaftGroupID> = []
     /// Cancel the requests to other nodes.
     private var cancellations: [() -> Void] = []
 
     /// How long nodes have to report their replicas.
     private static let patience: Duration = .seconds(2)
     private static let retry: Duration = .milliseconds(50)
+    private static let stepDownCheck: Duration = .milliseconds(250)
     private static let shards = "__consumer_offsets"
     private static let transactions = "__transaction_state"
     private static let metadata = "__cluster_metadata"
@@ -83,7 +86,7 @@ final class UncleanElection {
     }
 
     func start() {
-        let groups = orphans.compactMap(\.group)
+        let groups = places.compactMap(\.group)
         guard !groups.isEmpty else { return finish([:]) }
         asked = cluster.presence.living.union([shared.node])
         for node in asked.sorted() {
@@ -112,19 +115,32 @@ final class UncleanElection {
         let image = cluster.metadata
         let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
-        var waits: [RaftGroupID: [NodeID]] = [:]
-        for place in orphans {
+        var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
+        for place in places {
             guard let group = place.group else { continue }
             let lost = LostGroup(
                 places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
                 lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow))
-            switch lost.verdict(preferring: place.replicas) {
+            let verdict = shared.leaders.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
+            if verdict == .isWell, lost.hasLostMajority { stillLed.insert(group) }
+            verdicts.append((group, verdict))
+        }
+        if !stillLed.isEmpty, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
+        var waits: [RaftGroupID: [NodeID]] = [:]
+        for (group, verdict) in verdicts {
+            switch verdict {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
             case .refound(let node, let term): shared.peerClient.notify(node, of: RefoundGroup(group: group, after: term))
             }
         }
         finish(waits)
+    }
+
+    private func startAgainLater() {
+        _ = runtime.setTimer(at: runtime.now + Self.stepDownCheck) { [self] in
+            UncleanElection(places, within: deadline - runtime.now, runtime: runtime, shared: shared, cluster: cluster, done: done).start()
+        }
     }
 
     /// Minutes since the Unix epoch, as a lower bound for the new term. An empty disk has no term, and clients reject leader epochs that
@@ -148,6 +164,9 @@ final class UncleanElection {
             Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
         }
         guard let group = place.group else { return made(.unknownTopicOrPartition, place.unknown(in: cluster.metadata)) }
+        if stillLed.contains(group) {
+            return made(.eligibleLeadersNotAvailable, "has lost its majority, but its leader has not stepped down yet: try again")
+        }
         guard started.contains(group) else { return made(.electionNotNeeded) }
         if let nodes = waits[group] {
             let names = Set(nodes).sorted().map { "\($0)" }.joined(separator: ", ")
