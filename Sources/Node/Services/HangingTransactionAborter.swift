@@ -20,7 +20,7 @@ final class HangingTransactionAborter {
 
     /// Identifies the transaction that a round found.
     private enum Found {
-        case records(epoch: Int16, firstOffset: Int64)
+        case records(epoch: Int16, offsets: ClosedRange<Int64>)
         case offsets(number: UInt64)
 
         /// False if the coordinator lists the participant only for a later transaction.
@@ -42,8 +42,8 @@ final class HangingTransactionAborter {
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
         guard partition.isLeading, partition.lastStableOffset < partition.highWatermark else { return }
-        for (producer, epoch, firstOffset) in partition.producers.openTransactions {
-            found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, firstOffset: firstOffset)
+        for (producer, epoch, offsets) in partition.producers.openTransactions {
+            found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, offsets: offsets)
         }
     }
 
@@ -59,15 +59,16 @@ final class HangingTransactionAborter {
         }
         // No coordinator has assigned a higher id (see `ProducerIDBlock`). A caller of the engine that writes its own markers may use one.
         let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
-        abortUnlisted(found.filter { $0.key.producerID < limit }, asking: shards.groups[...])
+        abortUnlisted(found.filter { $0.key.producerID < limit }, unfenced: [], asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.
-    private func abortUnlisted(_ open: [Place: Found], asking shards: ArraySlice<RaftGroupID>) {
+    /// - Parameter unfenced: the producers that a coordinator has reported, and that may therefore begin another transaction.
+    private func abortUnlisted(_ open: [Place: Found], unfenced: Set<Int64>, asking shards: ArraySlice<RaftGroupID>) {
         guard !open.isEmpty else { return }
         guard let shard = shards.first else {
             let inOrder = open.sorted { ($0.key.participant, $0.key.producerID) < ($1.key.participant, $1.key.producerID) }
-            for (place, found) in inOrder { abort(found, in: place) }
+            for (place, found) in inOrder { abort(found, in: place, isFenced: !unfenced.contains(place.producerID)) }
             return
         }
         guard let leader = context.gateway.shared.leaders.leader(of: shard)?.node else { return }
@@ -83,21 +84,24 @@ final class HangingTransactionAborter {
                     if unlisted[place]?.isCovered(by: pending) == true { unlisted[place] = nil }
                 }
             }
-            self?.abortUnlisted(unlisted, asking: shards.dropFirst())
+            self?.abortUnlisted(unlisted, unfenced: unfenced.union(listed.map(\.producerID)), asking: shards.dropFirst())
         }
     }
 
     /// Does nothing if the transaction has ended since it was found, as most have.
-    private func abort(_ found: Found, in place: Place) {
+    private func abort(_ found: Found, in place: Place, isFenced: Bool) {
         let (participant, producer) = (place.participant, place.producerID)
         switch found {
-        case .records(let epoch, let firstOffset):
-            guard let partition = context.engine.partition(participant), partition.producers.transactionStart(of: producer) == firstOffset
+        case .records(let epoch, let offsets):
+            guard let partition = context.engine.partition(participant), let open = partition.producers.openOffsets(of: producer),
+                open.lowerBound == offsets.lowerBound
             else { return }
+            // Newer records may belong to a transaction with the same epoch that began after its coordinator responded.
+            guard isFenced || open == offsets else { return }
             let end = TransactionEnd(producerID: producer, producerEpoch: epoch, commits: false, serial: 0, coordinatorEpoch: 0)
             // The marker is proposed at once, so no batch of a later transaction gets in between. The next round retries a failure.
             context.engine.endTransaction(end, in: participant) { [weak self, name = partition.name] result in
-                if case .success = result { self?.report("\(producer) that began at offset \(firstOffset)", in: name) }
+                if case .success = result { self?.report("\(producer) that began at offset \(offsets.lowerBound)", in: name) }
             }
         case .offsets(let number):
             guard context.gateway.coordinators[participant]?.image.transactional.open(of: producer) == number else { return }

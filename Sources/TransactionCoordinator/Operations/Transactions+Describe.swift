@@ -47,18 +47,22 @@ extension Transactions {
         return all
     }
 
-    /// The participants of these producers' open transactions, including those whose markers are still being written.
+    /// The participants of these producers' open transactions, including those whose markers are still being written. A producer
+    /// without participants is listed only if it can begin another transaction.
     package func pendingParticipants(
         of asked: Set<Int64>, reply: @escaping Reply<[PendingParticipants]>, _ decision: inout TransactionDecision
     ) {
         var found: [PendingParticipants] = []
-        for (name, transaction) in image.transactions where transaction.endedAs != nil || isOpen(name, transaction) {
-            let participants = transaction.participants.union(next[name]?.participants ?? []).sorted()
-            guard !participants.isEmpty else { continue }
+        for (name, transaction) in image.transactions {
+            // Markers carry the former id if the end of the transaction rotated it.
+            let ids = (current: transaction.producer.id, ended: transaction.endedAs?.id ?? transaction.producer.id)
+            guard asked.contains(ids.current) || asked.contains(ids.ended) else { continue }
+            let isPending = transaction.endedAs != nil || isOpen(name, transaction)
+            let participants = isPending ? transaction.participants.union(next[name]?.participants ?? []).sorted() : []
+            guard !participants.isEmpty || transaction.producer.epoch < .max else { continue }
             // A marker that is being written ends whatever a participant has open.
             let (epoch, number) = transaction.endedAs == nil ? (transaction.producer.epoch, transaction.serial + 1) : (0, 0)
-            // Markers carry the former id if the end of the transaction rotated it.
-            for id in asked.intersection([transaction.producer.id, transaction.endedAs?.id ?? transaction.producer.id]) {
+            for id in asked.intersection([ids.current, ids.ended]) {
                 found.append(PendingParticipants(producerID: id, epochMin: epoch, numberMin: number, participants: participants))
             }
         }

@@ -28,6 +28,8 @@ final class ClusterFixture {
     var paused: Set<Int32> = []
     /// Frames of this lane are dropped.
     var brokenLane: PeerFrame.Lane?
+    /// While this is set, frames stay in the network.
+    var delaysFrames = false
     /// The disks of the nodes that were stopped.
     private(set) var disks: [Int32: SimulatedDisk] = [:]
     /// How many empty frames were sent to each node, whether it got them or not.
@@ -99,6 +101,7 @@ final class ClusterFixture {
     /// - Returns: whether there were any.
     @discardableResult
     func deliver() -> Bool {
+        guard !delaysFrames else { return false }
         let frames = network.take()
         for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {

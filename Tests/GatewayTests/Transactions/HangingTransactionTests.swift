@@ -91,6 +91,22 @@ import Testing
         return found?.errorCode == ErrorCode.none ? found?.committedOffset : nil
     }
 
+    /// Writes after 100 ms without a frame between the nodes, so that a round that began in that time sees a newer record at its end.
+    private func writeDuringAnyRound(sequence: Int32) throws -> ErrorCode? {
+        cluster.delaysFrames = true
+        defer {
+            cluster.delaysFrames = false
+            cluster.settle()
+        }
+        try cluster.advance(by: .milliseconds(100))
+        return try write(sequence: sequence)
+    }
+
+    private func loseMarkers() {
+        let first = ProducerIdentity(id: producer.id, epoch: producer.epoch)
+        logInCoordinators(.ending(commits: false, endedAs: first, producer: first, former: nil, participants: nil), .ended)
+    }
+
     private func waitForAbort() throws {
         try cluster.run(until: "the transaction has ended everywhere") {
             try partition(on: 1)?.lastStableOffset == 2 && stableOffset() != nil
@@ -124,24 +140,31 @@ import Testing
     @Test func aForgottenTransactionIsAbortedWhileItsProducerKeepsWriting() throws {
         try begin()
         logInCoordinators(.forgotten)
-        var (sequence, code): (Int32, ErrorCode?) = (1, ErrorCode.none)
-        try cluster.run(until: "a batch is rejected") {
-            code = try write(sequence: sequence)
+        var sequence: Int32 = 1
+        while partition(on: 1)?.lastStableOffset == 0 {
+            try #require(try sequence < 250 && writeDuringAnyRound(sequence: sequence) == ErrorCode.none)
             sequence += 1
-            return code != ErrorCode.none
         }
-        #expect(code == .invalidProducerIdMapping)
-        try cluster.run(until: "the marker is written") { partition(on: 1)?.lastStableOffset == Int64(sequence) }
-        #expect(try committed(on: 1).isEmpty)
+        #expect(try write(sequence: sequence) == .invalidProducerIdMapping)
+        #expect(try partition(on: 1)?.lastStableOffset == Int64(sequence) + 1 && committed(on: 1).isEmpty)
+    }
+
+    /// With the same epoch, the partition cannot tell whether the new records belong to the producer's next transaction.
+    @Test func recordsThatAnUnfencedProducerWritesDuringARoundAreNotAborted() throws {
+        try begin()
+        loseMarkers()
+        for sequence in 1...250 as ClosedRange<Int32> { try #require(try writeDuringAnyRound(sequence: sequence) == ErrorCode.none) }
+        #expect(partition(on: 1)?.lastStableOffset == 0)
+        try cluster.run(until: "the idle transaction is aborted") { partition(on: 1)?.lastStableOffset == 252 }
     }
 
     /// The coordinator lists both participants again, for the next transaction, before the first round looks at them.
     @Test func aTransactionWhoseMarkersAreLostIsAbortedAndTheNextOneCommits() throws {
         try begin()
-        let first = ProducerIdentity(id: producer.id, epoch: producer.epoch)
-        logInCoordinators(.ending(commits: false, endedAs: first, producer: first, former: nil, participants: nil), .ended)
+        let id = producer.id
+        loseMarkers()
         try initialize()
-        try #require(try producer.id == first.id && write() != ErrorCode.none && commitOffset() != ErrorCode.none)
+        try #require(try producer.id == id && write() != ErrorCode.none && commitOffset() != ErrorCode.none)
         try waitForAbort()
         #expect(try write() == ErrorCode.none && commitOffset() == ErrorCode.none && commit() == .none)
         try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1"] && stableOffset() == 1 }

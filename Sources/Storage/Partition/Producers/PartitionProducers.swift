@@ -20,12 +20,12 @@ package final class PartitionProducers {
     func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
 
     /// The transactions that are open in the committed log, in no order.
-    package var openTransactions: [(producerID: Int64, epoch: Int16, firstOffset: Int64)] {
-        partition.image.producers.byID.compactMap { id, state in state.transactionStart.map { (id, state.epoch, $0) } }
+    package var openTransactions: [(producerID: Int64, epoch: Int16, offsets: ClosedRange<Int64>)] {
+        partition.image.producers.byID.compactMap { id, state in state.openOffsets.map { (id, state.epoch, $0) } }
     }
 
-    /// The first offset of a producer's open transaction, counting batches and markers in flight; nil if it has none.
-    package func transactionStart(of id: Int64) -> Int64? { pendingState(of: id)?.transactionStart }
+    /// The offsets of a producer's open transaction, counting batches and markers in flight; nil if it has none.
+    package func openOffsets(of id: Int64) -> ClosedRange<Int64>? { pendingState(of: id)?.openOffsets }
 
     /// See ``StorageEngine/producers(in:done:)``.
     func summaries() -> Result<[ProducerSummary], StorageError> {
@@ -191,6 +191,10 @@ package final class PartitionProducers {
 
 extension AppendBatch {
     fileprivate var lastSequence: Int32 { ProducerState.sequence(baseSequence, advancedBy: recordCount - 1) }
+}
+
+extension ProducerState {
+    fileprivate var openOffsets: ClosedRange<Int64>? { transactionStart.map { $0...max($0, newestOffset) } }
 }
 
 extension ProducerState.Batch {
