@@ -34,8 +34,6 @@ package final class Node: Sendable {
     package let problems = NodeProblems()
     /// Checks that the advertised addresses reach their nodes.
     package let addresses: AddressProbes
-    /// The voter id with which each peer last introduced itself.
-    let met = Mutex<[NodeID: VoterID]>([:])
     /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
     let standing = Mutex<Void>(())
     private let recovered: Mutex<[RaftGroupID: RecoveredGroup]>
@@ -186,7 +184,7 @@ package final class Node: Sendable {
 
     /// Records a peer's voter id. A peer with a new data directory needs the metadata before it can register that id there.
     package func introduced(_ peer: VoterID) {
-        let before = met.withLock { $0.updateValue(peer, forKey: peer.node) }
+        let before = gateway.peerVoters.withLock { $0.updateValue(peer, forKey: peer.node) }
         // The peer has a new data directory, so it is a new voter. Forget the old voter's leaderships, or those groups never elect.
         guard let before, before != peer else { return }
         gateway.leaders.forgetLed(by: peer.node)
@@ -196,7 +194,7 @@ package final class Node: Sendable {
     /// The voter ids of the live peers that have introduced themselves.
     var acquaintances: [VoterID] {
         let living = nodes.living
-        return met.withLock { met in living.compactMap { met[$0] } }
+        return gateway.peerVoters.withLock { met in living.compactMap { met[$0] } }
     }
 
     func noteRegistered() { progress.withLock { $0.isRegistered = true } }

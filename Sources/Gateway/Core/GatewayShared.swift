@@ -4,7 +4,7 @@ package import Environment
 package import PeerCalls
 package import Quotas
 package import Replication
-import Synchronization
+package import Synchronization
 
 /// The state that all cores of a node's gateway share. Each property is immutable or synchronizes itself.
 package final class GatewayShared: Sendable {
@@ -17,6 +17,8 @@ package final class GatewayShared: Sendable {
     package let sync: SyncTable
     /// The liveness of the other nodes, as seen from this one.
     package let nodes: PeerTable
+    /// The voter id with which each peer last introduced itself.
+    package let peerVoters = Mutex<[NodeID: VoterID]>([:])
     package let peerClient: any PeerClient
     /// Carries forwarded requests and their responses.
     let peers: any PeerLinks

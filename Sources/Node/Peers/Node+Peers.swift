@@ -18,7 +18,7 @@ extension Node {
 
     private func spread(_ frame: PeerFrame, from peer: NodeID) {
         // Drop Raft messages from the peer's former disk. A follower that took that voter as leader would never time out.
-        let sender = met.withLock { $0[peer] }
+        let sender = gateway.peerVoters.withLock { $0[peer] }
         var parts: [PeerFrame] = Array(repeating: PeerFrame(frame.lane), count: replicationInboxes.count)
         for message in frame.messages where sender == nil || message.message.from == sender {
             parts[gateway.owner(of: message.group)].messages.append(message)

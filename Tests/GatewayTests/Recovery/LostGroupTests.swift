@@ -40,6 +40,16 @@ import Testing
         #expect(Self.verdict([Self.report(Self.old[0], isLed: true)]) == .isWell)
     }
 
+    @Test func aReplicaThatItsNodeHasNotOpenedYetIsNotLost() {
+        let nodes = Self.old.map(\.node)
+        var group = LostGroup(
+            places: nodes, reports: [Self.report(Self.old[0])], present: Set(nodes), registered: [:], lastTerm: Term(100),
+            running: Set(Self.old))
+        #expect(group.verdict(preferring: nodes) == .waits(for: [NodeID(2), NodeID(3)]) && !group.hasLostMajority)
+        group.running = [Self.old[0], Self.new(2), Self.new(3)]
+        #expect(group.verdict(preferring: nodes) == .refound(on: NodeID(1), after: Term(100)) && group.hasLostMajority)
+    }
+
     @Test func whatIsLeftGoesOn() {
         let reports = [Self.report(Self.new(1), last: 9, term: 0), Self.report(Self.old[1]), Self.report(Self.new(3), last: 0, term: 0)]
         #expect(Self.verdict(reports) == .refound(on: NodeID(2), after: Term(100)))

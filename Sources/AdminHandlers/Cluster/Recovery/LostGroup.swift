@@ -26,6 +26,8 @@ struct LostGroup {
     var registered: [NodeID: VoterID]
     /// The highest known term.
     var lastTerm: Term
+    /// The voter ids with which the nodes run now.
+    var running: Set<VoterID> = []
 
     /// Whether the nodes of too many voters have responded without their replicas. A leader takes an election timeout to notice that.
     var hasLostMajority: Bool {
@@ -38,11 +40,8 @@ struct LostGroup {
         // The most complete log also has the newest list of voters.
         guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
-        if left.count > best.voters.count / 2 {
-            let away = left.map(\.node).filter { !present.contains($0) }
-            return away.isEmpty ? .isWell : .waits(for: away)
-        }
-        let away = left.map(\.node).filter { !present.contains($0) }
+        let away = left.filter { !present.contains($0.node) || isOpening($0) }.map(\.node)
+        if left.count > best.voters.count / 2 { return away.isEmpty ? .isWell : .waits(for: away) }
         // An absent voter may have more entries than those that responded.
         guard away.isEmpty else { return .waits(for: away) }
         return .refound(on: best.member.node, after: max(lastTerm, best.last.term))
@@ -62,9 +61,14 @@ struct LostGroup {
         return .refound(on: first, after: lastTerm)
     }
 
-    /// Whether a member may still exist: its node has reported it, or is absent and was last registered with this voter id.
+    /// Whether the member's node still has its disk, but has not opened the assigned replica yet.
+    private func isOpening(_ member: VoterID) -> Bool {
+        running.contains(member) && places.contains(member.node) && !reports.contains { $0.member.node == member.node }
+    }
+
+    /// Whether a member may still exist: its node has reported it, will open it, or is absent and was last registered with this voter id.
     private func mayReturn(_ member: VoterID) -> Bool {
-        if present.contains(member.node) { return reports.contains { $0.member == member } }
+        if present.contains(member.node) { return isOpening(member) || reports.contains { $0.member == member } }
         return registered[member.node] == member
     }
 }

@@ -6,6 +6,7 @@ import KafkaProtocol
 import PeerCalls
 import Raft
 import Replication
+import Synchronization
 
 /// An unclean election: Raft groups that have permanently lost their majority continue from their most complete remaining replica. Confined
 /// to the core of its request.
@@ -115,12 +116,13 @@ final class UncleanElection {
         let image = cluster.metadata
         let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
+        let running = Set(shared.peerVoters.withLock { Array($0.values) } + [registered[shared.node]].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
         for place in places {
             guard let group = place.group else { continue }
             let lost = LostGroup(
                 places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
-                lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow))
+                lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow), running: running)
             let verdict = shared.leaders.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority { stillLed.insert(group) }
             verdicts.append((group, verdict))
