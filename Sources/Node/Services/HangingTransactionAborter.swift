@@ -59,16 +59,16 @@ final class HangingTransactionAborter {
         }
         // No coordinator has assigned a higher id (see `ProducerIDBlock`). A caller of the engine that writes its own markers may use one.
         let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
-        abortUnlisted(found.filter { $0.key.producerID < limit }, unfenced: [], asking: shards.groups[...])
+        abortUnlisted(found.filter { $0.key.producerID < limit }, joinable: [], asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.
-    /// - Parameter unfenced: the producers that a coordinator has reported, and that may therefore begin another transaction.
-    private func abortUnlisted(_ open: [Place: Found], unfenced: Set<Int64>, asking shards: ArraySlice<RaftGroupID>) {
+    /// - Parameter joinable: where the producer's next transaction would have the epoch of the open one.
+    private func abortUnlisted(_ open: [Place: Found], joinable: Set<Place>, asking shards: ArraySlice<RaftGroupID>) {
         guard !open.isEmpty else { return }
         guard let shard = shards.first else {
             let inOrder = open.sorted { ($0.key.participant, $0.key.producerID) < ($1.key.participant, $1.key.producerID) }
-            for (place, found) in inOrder { abort(found, in: place, isFenced: !unfenced.contains(place.producerID)) }
+            for (place, found) in inOrder { abort(found, in: place, isFenced: !joinable.contains(place)) }
             return
         }
         guard let leader = context.gateway.shared.leaders.leader(of: shard)?.node else { return }
@@ -84,7 +84,9 @@ final class HangingTransactionAborter {
                     if unlisted[place]?.isCovered(by: pending) == true { unlisted[place] = nil }
                 }
             }
-            self?.abortUnlisted(unlisted, unfenced: unfenced.union(listed.map(\.producerID)), asking: shards.dropFirst())
+            let byProducer = Dictionary(grouping: listed, by: \.producerID)
+            let current = unlisted.filter { place, found in byProducer[place.producerID]?.contains(where: found.isCovered) == true }
+            self?.abortUnlisted(unlisted, joinable: joinable.union(current.keys), asking: shards.dropFirst())
         }
     }
 

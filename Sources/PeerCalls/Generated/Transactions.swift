@@ -137,7 +137,7 @@ package struct OpenTransactionCall: PeerCall {
 }
 
 /// Requests the participants that a transaction coordinator shard may still send a marker to. The response omits the producers that have
-/// none and are fenced or unknown. It is nil if the node does not lead the shard.
+/// none and are unknown or fenced by a recovery. It is nil if the node does not lead the shard.
 package struct PendingParticipantsCall: PeerCall {
     package static let kind: UInt8 = 141
     package typealias Response = [PendingParticipants]?

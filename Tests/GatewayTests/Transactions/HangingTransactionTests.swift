@@ -137,15 +137,23 @@ import Testing
         #expect(partition(on: 1)?.highWatermark == 2, "one marker is enough")
     }
 
-    @Test func aForgottenTransactionIsAbortedWhileItsProducerKeepsWriting() throws {
+    @Test(arguments: [false, true])
+    func aTransactionIsAbortedWhileItsForgottenOrReplacedProducerKeepsWriting(isReplaced: Bool) throws {
         try begin()
-        logInCoordinators(.forgotten)
+        if isReplaced {
+            let old = producer
+            loseMarkers()
+            try initialize()
+            producer = old
+        } else {
+            logInCoordinators(.forgotten)
+        }
         var sequence: Int32 = 1
         while partition(on: 1)?.lastStableOffset == 0 {
             try #require(try sequence < 250 && writeDuringAnyRound(sequence: sequence) == ErrorCode.none)
             sequence += 1
         }
-        #expect(try write(sequence: sequence) == .invalidProducerIdMapping)
+        #expect(try write(sequence: sequence) == (isReplaced ? .invalidProducerEpoch : .invalidProducerIdMapping))
         #expect(try partition(on: 1)?.lastStableOffset == Int64(sequence) + 1 && committed(on: 1).isEmpty)
     }
 
