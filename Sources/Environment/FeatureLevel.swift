@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(10)
+    public static let known = first...FeatureLevel(11)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -66,4 +66,14 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let stretchedTicks = FeatureLevel(10)
     /// An unclean election of a transaction coordinator fences all its producers, and participants abort hanging transactions.
     public static let fencingAfterRecovery = FeatureLevel(10)
+    /// Nodes remember how far the journals of their peers were durable, and a recovery starts a new cluster epoch.
+    public static let journalWitnesses = FeatureLevel(11)
+    /// A transaction marker names the transaction that it ends.
+    public static let namedMarkers = FeatureLevel(11)
+    /// The scrubber compares checksums between replicas.
+    public static let replicaComparison = FeatureLevel(11)
+    /// Nodes report to each other whether they are fit to lead.
+    public static let fitnessReports = FeatureLevel(11)
+    /// The metadata records a restore from the archive until it is complete.
+    public static let restoreInProgress = FeatureLevel(11)
 }
