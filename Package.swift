@@ -311,7 +311,7 @@ let documented = [
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 
-// The scripts choose parts of this package through the environment (docs/development.md). Without these variables it is an ordinary
+// The scripts choose parts of this package through the environment (docs/internals/development.md). Otherwise it is an ordinary
 // package.
 
 /// The name of a dependency that is a product of another package.

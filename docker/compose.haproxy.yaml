@@ -1,4 +1,4 @@
-# Puts the cluster of compose.yaml behind one HAProxy port (docs/load-balancers.md):
+# Puts the cluster of compose.yaml behind one HAProxy port (docs/operate/addresses.md):
 #
 #   docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up --build --wait
 #   docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml cp martlet-1:/etc/martlet/tls/ca.pem .

@@ -1,4 +1,4 @@
-# Adds SeaweedFS to the cluster of compose.yaml, as the object store for tiered storage (docs/storage.md):
+# Adds SeaweedFS to the cluster of compose.yaml, as the object store for tiered storage (docs/operate/storage.md):
 #
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml up --build --wait
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml exec martlet-1 \

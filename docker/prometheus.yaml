@@ -1,4 +1,4 @@
-# Scrapes the three nodes of compose.yaml. docs/metrics.md describes the metrics.
+# Scrapes the three nodes of compose.yaml. docs/reference/metrics.md describes the metrics.
 global:
   scrape_interval: 5s
 

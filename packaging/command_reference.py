@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints the command reference, generated from the program's help.
 
-  packaging/command_reference.py .build/bin/martlet >docs/commands.md
+  packaging/command_reference.py .build/bin/martlet >docs/reference/commands.md
 """
 
 import collections
@@ -16,7 +16,7 @@ from command_help import Argument, Command
 INTRODUCTION = """\
 # Command reference
 
-<!-- Generated from the program's help. Do not edit. To update: packaging/command_reference.py .build/bin/martlet >docs/commands.md -->
+<!-- Generated from the program's help. Do not edit. To update: packaging/command_reference.py .build/bin/martlet >docs/reference/commands.md -->
 
 `martlet COMMAND --help` prints the same text for one command, and `martlet --version` prints the version. An argument followed by `...` can be
 repeated. The settings of a node are in [configuration.md](configuration.md)."""

@@ -7,7 +7,7 @@
 data-dir: /var/lib/martlet
 
 # The client listener, reachable only from this machine. Any client that can connect has full access, so read
-# docs/security.md before you change it to 0.0.0.0:9092.
+# docs/operate/security.md before you change it to 0.0.0.0:9092.
 listen: 127.0.0.1:9092
 
 # HTTP for health checks, metrics, status and the web console, which shows records. To listen on a non-loopback address, also set admin.token-file.
@@ -27,7 +27,7 @@ admin-listen: 127.0.0.1:9095
 #log-level: info
 #log-format: text
 
-# ---- An example for the first node of three. A node that has run on its own needs an empty data-dir first: see docs/deploy.md.
+# ---- An example for the first node of three. A node that has run on its own needs an empty data-dir first: see docs/operate/deploy.md.
 
 # This node's id, and the list of all nodes. The list must be the same on every machine.
 #node.id: 1

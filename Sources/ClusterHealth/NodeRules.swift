@@ -51,7 +51,7 @@ struct NodeRules {
             "node \(id) is running, but connecting to its advertised address fails from here: \(reason)",
             remedy: "if the connection was closed or reset, check whether node \(id) has reached `max.connections`; after a TLS or "
                 + "SASL error, check its certificate and the login. Otherwise, unless it is still starting, set its `advertised` to "
-                + "an address that clients here can reach, or give them their own listener (docs/deploy.md, Addresses)")
+                + "an address that clients here can reach, or give them their own listener (docs/operate/addresses.md)")
     }
 
     private func links(of node: HealthFacts.Node) -> HealthProblem? {

@@ -116,7 +116,7 @@ import Testing
 
     /// `MARTLET_RECORD=1` writes it anew.
     @Test func theDocumentSaysWhatTheCodeTells() throws {
-        let file = Self.root.appendingPathComponent("docs/metrics.md")
+        let file = Self.root.appendingPathComponent("docs/reference/metrics.md")
         let document = try String(contentsOf: file, encoding: .utf8)
         let mark = "<!-- Generated from the code: MARTLET_RECORD=1 swift test --filter MetricsTextTests -->\n"
         let written = try #require(document.range(of: mark))
@@ -130,7 +130,7 @@ import Testing
         if ProcessInfo.processInfo.environment["MARTLET_RECORD"] == "1" {
             try whole.write(to: file, atomically: true, encoding: .utf8)
         } else {
-            #expect(document == whole, "docs/metrics.md is old: write it anew with MARTLET_RECORD=1")
+            #expect(document == whole, "docs/reference/metrics.md is old: write it anew with MARTLET_RECORD=1")
         }
     }
 }

@@ -12,7 +12,7 @@ from harness.node import ROOT
 
 pytestmark = pytest.mark.computes
 
-PAGE = (ROOT / "docs/health.md").read_text()
+PAGE = (ROOT / "docs/operate/monitoring.md").read_text()
 RULES = ROOT / "docker/alerts.yaml"
 
 CLIENT_SIDE = {"advertised_wrongly"}

@@ -154,7 +154,7 @@ def test_a_node_that_lost_its_disk_is_made_anew(new_cluster):
 
 
 def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, tmp_path):
-    """On the links between nodes and for clients with certificates, in the order of docs/security.md: nobody is refused at any moment."""
+    """On the links between nodes and for clients with certificates, in the order of docs/operate/security.md: nobody is refused at any moment."""
     certificates = Certificates(tmp_path / "certificates")
     cluster = new_cluster(certificates=certificates)
 

@@ -52,7 +52,7 @@ class Machine(Node):
 
 
 class SecuredCluster:
-    """The recipe of docs/security.md on three machines, which all use the same ports."""
+    """The recipe of docs/operate/security.md on three machines, which all use the same ports."""
 
     def __init__(self, directory: pathlib.Path):
         self.directory, self.certificates = directory, Certificates(directory / "certs")

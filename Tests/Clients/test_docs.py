@@ -20,8 +20,8 @@ def command_reference(*wrapper: str) -> str:
 
 
 def test_the_command_reference_is_up_to_date() -> None:
-    if (ROOT / "docs/commands.md").read_text() != command_reference():
-        pytest.fail(f"docs/commands.md is out of date. Regenerate it with: {GENERATOR} {os.path.relpath(binary(), ROOT)} >docs/commands.md")
+    if (ROOT / "docs/reference/commands.md").read_text() != command_reference():
+        pytest.fail(f"docs/reference/commands.md is out of date. Regenerate it with: {GENERATOR} {os.path.relpath(binary(), ROOT)} >docs/reference/commands.md")
 
 
 def test_the_command_reference_does_not_depend_on_the_machine_or_the_version() -> None:

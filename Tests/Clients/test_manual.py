@@ -24,13 +24,13 @@ def test_the_readme_produces_and_consumes_a_record(tmp_path: pathlib.Path) -> No
 
 
 def test_the_operating_procedures_keep_the_data_and_a_restore_returns_to_the_backup(tmp_path: pathlib.Path) -> None:
-    lines = run_page("docs/operate.md", tmp_path)
+    lines = run_page("docs/operate/cluster.md", tmp_path)
     assert lines.count("first order") == 2, "consumed after a node was replaced, and after the restore"
     assert "order after the backup" not in lines
 
 
 def test_the_security_procedures_let_authorized_users_produce_and_consume(tmp_path: pathlib.Path) -> None:
-    assert run_page("docs/security.md", tmp_path).count("order from alice") == 2, "consumed before and after the CA was replaced"
+    assert run_page("docs/operate/security.md", tmp_path).count("order from alice") == 2, "consumed before and after the CA was replaced"
 
 
 def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:

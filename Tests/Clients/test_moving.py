@@ -1,4 +1,4 @@
-"""The way from one cluster to another, and back, as docs/moving.md has it."""
+"""The way from one cluster to another, and back, as docs/kafka/migration.md has it."""
 
 import json
 import os

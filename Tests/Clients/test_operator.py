@@ -106,7 +106,7 @@ def test_a_node_is_removed_only_if_that_can_finish_and_can_be_added_again(new_cl
 
 @pytest.mark.timeout(300)
 def test_one_node_grows_to_three_with_its_data_although_a_node_is_killed(new_cluster: Callable[..., Cluster]) -> None:
-    """The procedure of docs/deploy.md, under load."""
+    """The procedure of docs/operate/deploy.md, under load."""
     cluster = new_cluster(3, FEW_SHARDS, start=False)
     first, _, third = cluster.nodes
     with_peers, first.arguments = first.arguments, []

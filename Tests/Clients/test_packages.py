@@ -71,7 +71,7 @@ def assert_documented_files_are_shipped(share: Path) -> None:
     assert "--follow" in run(sys.executable, shipped / "scripts/copy-records", "--help")
     assert "drop-old-ca" in run(shipped / "scripts/certs", "--help")
 
-    pages = "".join(page.read_text() for page in (ROOT / "docs").glob("*.md"))
+    pages = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
     mentioned = set(re.findall(r"\bdocker/[\w./-]+\.(?:yaml|json)", pages))
     assert {"docker/compose.yaml", "docker/grafana/dashboards/martlet.json"} <= mentioned
     assert [name for name in mentioned if not (shipped / name).is_file()] == []
@@ -86,7 +86,7 @@ def assert_documented_files_are_shipped(share: Path) -> None:
     copied = [source for line in re.findall(r"^COPY (.*)", stage, re.MULTILINE) for source in line.split()[:-1]]
     assert copied and [source for source in copied if not (context / source).exists()] == []
 
-    assert (share / "doc/martlet/docs/install.md").is_file()
+    assert (share / "doc/martlet/docs/start/install.md").is_file()
     run(ROOT / "scripts/check-links", "--links-only", share)
 
 
@@ -113,7 +113,7 @@ def test_the_tarball_needs_nothing_but_the_kernel(packages: Path, root: Path, tm
     for folder in ("man", "share"):
         (prefix / folder).mkdir(parents=True)
     (prefix / "share/man").symlink_to("../man")
-    [options] = re.findall(r"-C /usr/local (.*)", (ROOT / "docs/install.md").read_text())
+    [options] = re.findall(r"-C /usr/local (.*)", (ROOT / "docs/start/install.md").read_text())
     run("tar", "-xf", *packages.glob("*-linux-*.tar.gz"), "-C", prefix, *options.split())
     assert (prefix / "man/man1/martlet.1.gz").exists(), "the system's link was replaced"
     with serving(tmp_path, *inside(root), "martlet", "serve") as node:
@@ -178,7 +178,7 @@ def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Pat
 
 def test_the_defaults_in_the_packaged_settings_are_the_real_ones() -> None:
     defaults = re.findall(r"^#(\S+): (.*)", (ROOT / "packaging/martlet.yaml").read_text().split("# ----")[1], re.MULTILINE)
-    reference = (ROOT / "docs/configuration.md").read_text()  # made from the code
+    reference = (ROOT / "docs/reference/configuration.md").read_text()  # made from the code
     assert defaults
     for name, value in defaults:
         assert re.search(rf"\| `{re.escape(name)}` \| \w+ \| `{value}` \|", reference), name
@@ -223,7 +223,7 @@ def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None
 
 
 def test_removing_leaves_the_folders_of_others(root: Path) -> None:
-    files = ["bin/martlet", "share/doc/martlet/README.md", "share/doc/martlet/docs/install.md", "share/martlet/files"]
+    files = ["bin/martlet", "share/doc/martlet/README.md", "share/doc/martlet/docs/start/install.md", "share/martlet/files"]
     files.append("share/doc/martlet/Sources/Raft/README.md")  # Sources holds only directories
     for file in files:
         (root / file).parent.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""The programs in docs/clients.md produce and consume through a real node, with and without the page's TLS and SASL settings."""
+"""The programs in docs/start/clients.md produce and consume through a real node, with and without the page's TLS and SASL settings."""
 
 import os
 import re
@@ -24,13 +24,13 @@ PROTOCOLS = ["PLAINTEXT", "SASL_SSL"]
 
 
 def replaced(text: str, old: str, new: str) -> str:
-    assert old in text, f"the example in docs/clients.md no longer contains {old}"
+    assert old in text, f"the example in docs/start/clients.md no longer contains {old}"
     return text.replace(old, new)
 
 
 def example(language: str, secure: bool) -> str:
     """A language's program. The secure one adds the second block at the marked line, further blocks at the end, and the imports that the page names."""
-    program, settings, *rest = re.findall(rf"^```{language}\n(.*?)^```", (ROOT / "docs/clients.md").read_text(), re.MULTILINE | re.DOTALL)
+    program, settings, *rest = re.findall(rf"^```{language}\n(.*?)^```", (ROOT / "docs/start/clients.md").read_text(), re.MULTILINE | re.DOTALL)
     if not secure:
         return program
     marker = "TLS and SASL settings go here.\n"

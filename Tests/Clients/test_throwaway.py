@@ -1,4 +1,4 @@
-"""A node for one test: the fixture of docs/testing.md, ports that the system chooses, ephemeral data, and an address that is set later."""
+"""A node for one test: the fixture of docs/start/testing.md, ports that the system chooses, ephemeral data, and an address that is set later."""
 
 import contextlib
 import json
@@ -25,7 +25,7 @@ from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
 
-PAGE = ROOT / "docs/testing.md"
+PAGE = ROOT / "docs/start/testing.md"
 
 
 def blocks(language: str) -> list[str]:

@@ -5,11 +5,12 @@ import Testing
 
 @testable import Gateway
 
-/// docs/protocol.md has every API, with the versions that are served. `MARTLET_RECORD=1` writes it anew, and keeps what is written by hand:
+/// docs/reference/protocol.md has every API, with the versions that are served.
+/// `MARTLET_RECORD=1` writes it anew, and keeps what is written by hand:
 /// Kafka's versions, and what differs.
 struct ProtocolDocumentTests {
     private static let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appendingPathComponent("docs/protocol.md")
+        .deletingLastPathComponent().appendingPathComponent("docs/reference/protocol.md")
     private static let heads = "| API | key | served | Kafka | what differs |\n|---|---|---|---|---|\n"
 
     @Test func theDocumentSaysWhatIsServed() throws {
@@ -26,7 +27,7 @@ struct ProtocolDocumentTests {
         if ProcessInfo.processInfo.environment["MARTLET_RECORD"] == "1" {
             try whole.write(to: Self.file, atomically: true, encoding: .utf8)
         } else {
-            #expect(document == whole, "docs/protocol.md is old: write it anew with MARTLET_RECORD=1, and fill in what is new")
+            #expect(document == whole, "docs/reference/protocol.md is old: write it anew with MARTLET_RECORD=1, and fill in what is new")
         }
     }
 

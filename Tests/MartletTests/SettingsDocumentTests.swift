@@ -58,7 +58,7 @@ struct SettingsDocumentTests {
         let tables = SettingTable.sections(limitTexts: comments.texts).map { section in
             "\n## \(section.title)\n\n\(Self.table(section))\n"
         }
-        try Self.hold("docs/configuration.md", after: "SettingsDocumentTests", tables.joined())
+        try Self.hold("docs/reference/configuration.md", after: "SettingsDocumentTests", tables.joined())
     }
 
     private static func table(_ section: SettingTable.Section) -> String {

@@ -1,4 +1,4 @@
-/// Describes a metric family. ``Metric/sections`` lists all families, and docs/metrics.md is generated from it.
+/// Describes a metric family. ``Metric/sections`` lists all families, and docs/reference/metrics.md is generated from it.
 struct Metric: Sendable {
     enum Kind: String, Sendable {
         case counter, gauge, histogram

@@ -25,5 +25,5 @@ extension AccessControl {
     /// A node without an authorizer rejects ACL requests, because an administrator would expect the ACLs to be enforced.
     var rulesRefusal: ErrorCode? { isEnabled ? nil : .securityDisabled }
 
-    static let rulesRefusalText = "No Authorizer is configured on the broker: set authorizer.class.name (docs/security.md)"
+    static let rulesRefusalText = "No Authorizer is configured on the broker: set authorizer.class.name (docs/operate/security.md)"
 }

@@ -112,7 +112,7 @@ extension Diagnosis {
         case .noTLS, .leftEarly, .failed:
             return (
                 .tlsFailed, "the TLS handshake with \(address) failed: \(refusal)",
-                "the node logs the cause; see docs/troubleshooting.md"
+                "the node logs the cause; see docs/operate/troubleshooting.md"
             )
         }
     }

@@ -59,7 +59,7 @@ package struct SecurityFindings {
         }
         return .init(
             .anonymousSuperUser, text,
-            remedy: "make a named user the super user, and remove User:ANONYMOUS from `super.users` (docs/security.md)")
+            remedy: "make a named user the super user, and remove User:ANONYMOUS from `super.users` (docs/operate/security.md)")
     }
 
     /// Names the nodes that serve clients and have such settings; nil if there are none.

@@ -52,7 +52,7 @@ final class FirstUserLog: CoreService {
                 node.environment.log(
                     .warning,
                     "the first user \(user.name) does not exist and is not created, because the cluster has had SCRAM users: "
-                        + "create it with `martlet users set`, or remove the `first-user` settings (docs/security.md)")
+                        + "create it with `martlet users set`, or remove the `first-user` settings (docs/operate/security.md)")
             } else if user.wasCreatedHere(in: image) {
                 node.environment.log(.info, "created the first user \(user.name)")
             }

@@ -1,7 +1,7 @@
 import Environment
 
 extension OwnKey {
-    /// The documentation of a setting. The help, error messages and docs/configuration.md are generated from it.
+    /// The documentation of a setting. The help, error messages and docs/reference/configuration.md are generated from it.
     package struct About {
         /// The placeholder for the value in the help.
         package var value: String

@@ -1,6 +1,7 @@
 import ClusterMetadata
 
-/// Every setting that `martlet serve` accepts, for `martlet settings` and docs/configuration.md. Validation uses the same definitions:
+/// Every setting that `martlet serve` accepts, for `martlet settings` and docs/reference/configuration.md.
+/// Validation uses the same definitions:
 /// ``OwnKey``, ``LimitKeys`` and `BrokerConfigs`.
 package enum SettingTable {
     package struct Section: Encodable {

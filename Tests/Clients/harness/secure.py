@@ -43,7 +43,7 @@ def java_settings(certificates: Certificates, client: str | None) -> dict[str, s
 
 
 def former_java_settings(certificates: Certificates, client: str | None) -> dict[str, str]:
-    """The same in stores of Java's own, as docs/security.md says how to make them."""
+    """The same in stores of Java's own, as docs/operate/security.md says how to make them."""
     trust = certificates.directory / f"{uuid.uuid4().hex}.p12"
     command = ["keytool", "-importcert", "-noprompt", "-alias", "martlet", "-file", certificates.ca, "-keystore", str(trust), "-storepass", "changeit"]
     subprocess.run(command, check=True, capture_output=True, timeout=60)

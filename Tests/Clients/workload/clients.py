@@ -206,7 +206,7 @@ class LibrdkafkaClient(Client):
             raise RetriableError(str(error)) from None
 
     def replace_producer(self) -> None:
-        # The idle timeout ends a hang of send_offsets_to_transaction: see "Producing fails" in docs/troubleshooting.md.
+        # The idle timeout ends a hang of send_offsets_to_transaction: see "Producing fails" in docs/operate/troubleshooting.md.
         self.producer = Producer(self.settings | PRODUCER_SETTINGS | {"transactional.id": self.name, "connections.max.idle.ms": 5000})
 
     def init_transactions(self) -> None:

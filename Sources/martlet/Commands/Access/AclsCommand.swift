@@ -8,7 +8,7 @@ struct AclsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "acls", abstract: "Manage authorization: Kafka's access control lists (ACLs).",
         discussion: """
-            Nodes enforce ACLs when authorizer.class.name is set. See docs/security.md.
+            Nodes enforce ACLs when authorizer.class.name is set. See docs/operate/security.md.
 
             EXAMPLES
               martlet acls add alice --producer --topic orders

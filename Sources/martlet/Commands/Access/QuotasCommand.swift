@@ -9,7 +9,7 @@ struct QuotasCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "quotas", abstract: "Manage client quotas.",
         discussion: """
-            A client that exceeds its quota gets its response and is then throttled. See docs/security.md.
+            A client that exceeds its quota gets its response and is then throttled. See docs/operate/security.md.
 
             EXAMPLES
               martlet quotas set --principal alice producer_byte_rate=10MiB consumer_byte_rate=20MiB

@@ -2,7 +2,7 @@ import Foundation
 import KafkaClient
 import NIOCore
 
-/// A range of another cluster's partition that `scripts/copy-records` has copied completely. See docs/formats.md.
+/// A range of another cluster's partition that `scripts/copy-records` has copied completely. See docs/reference/formats.md.
 struct CopiedSpan: Decodable, Equatable {
     /// The topic that holds the spans, in its only partition.
     static let topicName = "martlet-copy-offsets"

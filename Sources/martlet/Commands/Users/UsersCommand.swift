@@ -7,7 +7,7 @@ struct UsersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "users", abstract: "Manage SCRAM users and their passwords.",
         discussion: """
-            Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners. See docs/security.md.
+            Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners. See docs/operate/security.md.
 
             EXAMPLES
               martlet users set alice                   # asks for the password
