@@ -1,4 +1,4 @@
-# Prometheus alert rules for Martlet's health verdict. docs/operate/monitoring.md describes each problem and what to do about it.
+# Prometheus alert rules for Martlet's health verdict. docs/reference/problems.md describes each problem and what to do about it.
 # Several nodes report the same problem, so each rule takes the maximum over the nodes of a job. Use one job for each cluster.
 groups:
   - name: martlet

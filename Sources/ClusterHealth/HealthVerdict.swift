@@ -2,7 +2,7 @@ import Environment
 
 /// The assessment of a cluster's health. `martlet cluster status`, `martlet doctor`, the console and the metrics all use it.
 ///
-/// It is a pure function of the facts. docs/operate/monitoring.md describes each problem.
+/// It is a pure function of the facts. docs/reference/problems.md describes each problem.
 package struct HealthVerdict: Sendable, Equatable {
     /// Causes come before their effects: first the nodes, then the Raft groups that depend on them.
     package let problems: [HealthProblem]

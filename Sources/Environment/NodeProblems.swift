@@ -4,14 +4,32 @@ import Synchronization
 public struct NodeProblem: Sendable, Equatable {
     /// The raw values appear in metrics and JSON.
     public enum Kind: String, Sendable, CaseIterable {
+        /// Degraded: A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful
+        /// stop waits for the disk; SIGKILL is safe.
         case slowDisk = "slow_disk"
+        /// Degraded: A node has found damaged data on its disk. Remedy: Wait for the repair, and replace the disk if this recurs. If no
+        /// copy is intact, follow the advice in the message.
         case damagedData = "damaged_data"
+        /// Degraded: Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage.
+        /// Remedy: Put the objects back, or see docs/operate/recovery.md.
         case archiveIncomplete = "archive_incomplete"
+        /// Degraded: The controller cannot renew the recovery point, so a restore would go back further than it should. Remedy: Fix the
+        /// reported cause. Every archived partition needs a leader and must finish its uploads.
         case recoveryPointStalled = "recovery_point_stalled"
+        /// Degraded: A node still holds deleted records past their deadline. Remedy: Look for a full, slow or failing disk. With many
+        /// active partitions, raise `limits.disk.erasure-max-ms`.
         case erasureOverdue = "erasure_overdue"
+        /// Degraded: Another cluster owns the archive, so this one writes and deletes nothing there. Remedy: After a restore, move the
+        /// clients and stop this cluster. Otherwise give it a prefix of its own.
         case archiveNotOwned = "archive_not_owned"
+        /// Degraded: A node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there. Remedy: Correct
+        /// the node's `archive` setting, and restart it.
         case archiveMisplaced = "archive_misplaced"
+        /// Degraded: The archive has changes that the cluster does not know, usually because it was started from a backup. It writes and
+        /// deletes nothing there. Remedy: Decide which history to keep: see docs/operate/recovery.md.
         case archiveAhead = "archive_ahead"
+        /// Degraded: Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker
+        /// and filer. The problem names the last error.
         case publishingStalled = "publishing_stalled"
     }
 

@@ -13,6 +13,7 @@ from harness.node import ROOT
 pytestmark = pytest.mark.computes
 
 PAGE = (ROOT / "docs/operate/monitoring.md").read_text()
+PROBLEMS = (ROOT / "docs/reference/problems.md").read_text()
 RULES = ROOT / "docker/alerts.yaml"
 
 CLIENT_SIDE = {"advertised_wrongly"}
@@ -53,7 +54,7 @@ def test_the_compose_deployment_loads_valid_rules() -> None:
 def test_every_problem_fires_one_alert_as_documented(tmp_path: pathlib.Path) -> None:
     alerts = documented_alerts()
     assert [name for name, *_ in alerts] == re.findall(r"- alert: (\w+)", RULES.read_text())
-    problems = set(re.findall(r"^\| `(\w+)` \| (?:unavailable|degraded|warning) \|", PAGE, re.MULTILINE))
+    problems = set(re.findall(r"^\| `(\w+)` \| (?:unavailable|degraded|warning)\b", PROBLEMS, re.MULTILINE))
     assert {kind for _, kinds, *_ in alerts for kind in kinds} == problems - CLIENT_SIDE
     cases = []
     for name, kinds, minutes, severity in alerts:

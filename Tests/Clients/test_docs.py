@@ -1,4 +1,4 @@
-"""The command reference matches the program's help, and scripts/check-links finds broken links."""
+"""The command reference matches the program's help, and the manual's checks find broken links, long texts and unexplained codes."""
 
 import os
 import re
@@ -93,3 +93,43 @@ def test_valid_links_pass(tmp_path: Path) -> None:
 )
 def test_a_broken_link_or_anchor_is_reported_with_its_line(tmp_path: Path, name: str, text: str, problem: str) -> None:
     assert check_links(tmp_path, name, f"\n{text}\n", status=1) == [f"{name}:{problem}"]
+
+
+def write_tree(tree: Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        file = tree / name.replace("PAGE", "docs")
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+
+
+@pytest.mark.parametrize(
+    ("files", "complaint"),
+    [
+        ({"PAGE/start/long.md": "word " * 2001}, "long.md: 2001 words"),
+        ({f"PAGE/start/{number}.md": "word " * 2000 for number in range(20)}, "the manual: 40000 words"),
+        ({"PAGE/reference/metrics.md": "word " * 701 + "<!-- Generated -->" + " word" * 5000}, "introduction: 701 words"),
+        ({"CHANGELOG.md": "## 2.0\n" + "word " * 899 + "\n## 1.0\n" + "word " * 900}, "CHANGELOG.md, 1.0: 901 words"),
+    ],
+)
+def test_a_text_above_its_word_budget_is_named(tmp_path: Path, files: dict[str, str], complaint: str) -> None:
+    write_tree(tmp_path, {"README.md": "", "CHANGELOG.md": "", **files})
+    [line] = run(ROOT / "scripts/check-words", tmp_path, status=1).splitlines()
+    assert complaint in line
+
+
+@pytest.mark.parametrize(
+    ("source", "complaint"),
+    [
+        ('case diskHot = "disk_hot"', "disk_hot needs a comment"),
+        ('/// Warning: It is hot.\ncase diskHot = "disk_hot"', "has no `Remedy:`"),
+        ('log("hot [disk_hot]")', "disk_hot is explained 0 times"),
+        ('// [disk_hot] It is hot. Remedy: Cool it.\nlog("hot")', "no message"),
+        ('// [disk_hot] It is hot.\n// Remedy: Cool it.\nlog("hot [disk_hot]")', "is out of date"),
+    ],
+)
+def test_a_problem_code_needs_an_explanation_a_message_and_a_row(tmp_path: Path, source: str, complaint: str) -> None:
+    write_tree(tmp_path, {"PAGE/reference/problems.md": ""})
+    run(ROOT / "scripts/problem-codes", tmp_path)
+    run(ROOT / "scripts/problem-codes", "--check", tmp_path)
+    write_tree(tmp_path, {"Sources/NodeProblems.swift": source})
+    assert complaint in run(ROOT / "scripts/problem-codes", "--check", tmp_path, status=1)

@@ -243,7 +243,7 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on_with_the_third(new_clust
 
 @pytest.mark.timeout(240)
 def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
-    """As docs/operate/cluster.md has it: records, offsets and settings as they were then; what came later is gone."""
+    """As docs/operate/recovery.md has it: records, offsets and settings as they were then; what came later is gone."""
     cluster = new_cluster()
     fill_and_commit(cluster)
     first = cluster.nodes[0]

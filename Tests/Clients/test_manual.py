@@ -1,4 +1,4 @@
-"""The shell blocks of the README, operate.md and security.md work as written, in the order of the page."""
+"""The shell blocks of the README and of the manual's procedures work as written, in the order of the page."""
 
 import pathlib
 
@@ -10,9 +10,17 @@ from harness.node import ROOT
 pytestmark = pytest.mark.sleeps(seconds=60)
 
 
+def blocks_of(page: str) -> list[Block]:
+    return runnable_blocks((ROOT / page).read_text())
+
+
 def run_page(page: str, directory: pathlib.Path) -> list[str]:
-    """The lines that the page's commands print."""
-    transcript = run_blocks(runnable_blocks((ROOT / page).read_text()), directory)
+    return printed_lines(page, blocks_of(page), directory)
+
+
+def printed_lines(page: str, blocks: list[Block], directory: pathlib.Path) -> list[str]:
+    """The lines that the commands print. All of them must succeed."""
+    transcript = run_blocks(blocks, directory)
     # The first line is all that a short report shows.
     failed = [line for line in transcript.trace.splitlines() if line.startswith("+")][-1:]
     assert transcript.status == 0, f"{page}: {failed}\n{transcript.trace[-4000:]}\nstandard output:\n{transcript.stdout[-2000:]}"
@@ -24,13 +32,22 @@ def test_the_readme_produces_and_consumes_a_record(tmp_path: pathlib.Path) -> No
 
 
 def test_the_operating_procedures_keep_the_data_and_a_restore_returns_to_the_backup(tmp_path: pathlib.Path) -> None:
-    lines = run_page("docs/operate/cluster.md", tmp_path)
+    *procedures, stop = blocks_of("docs/operate/cluster.md")
+    blocks = [*procedures, *blocks_of("docs/operate/upgrade.md"), *blocks_of("docs/operate/recovery.md"), stop]
+    lines = printed_lines("cluster.md, upgrade.md and recovery.md", blocks, tmp_path)
     assert lines.count("first order") == 2, "consumed after a node was replaced, and after the restore"
     assert "order after the backup" not in lines
 
 
 def test_the_security_procedures_let_authorized_users_produce_and_consume(tmp_path: pathlib.Path) -> None:
     assert run_page("docs/operate/security.md", tmp_path).count("order from alice") == 2, "consumed before and after the CA was replaced"
+
+
+def test_the_recipes_copy_a_record_and_a_tombstone_and_find_the_node_healthy(tmp_path: pathlib.Path) -> None:
+    start = Block(0, "martlet serve >log 2>&1 &\nuntil martlet health; do sleep 1; done\n")
+    read_copy = Block(0, "martlet consume orders-copy --format 'copied %k %V\\n'\n")
+    blocks = [start, *blocks_of("docs/start/tools.md"), read_copy, *blocks_of("docs/operate/monitoring.md")]
+    assert {"copied k1 2", "copied k1 -1", "all is well"} <= set(printed_lines("tools.md and monitoring.md", blocks, tmp_path))
 
 
 def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:

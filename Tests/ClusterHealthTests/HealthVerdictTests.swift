@@ -164,7 +164,7 @@ struct HealthVerdictTests {
 
     @Test func theDocumentationHasARowForEveryKind() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let page = try String(contentsOf: root.appendingPathComponent("docs/operate/monitoring.md"), encoding: .utf8)
+        let page = try String(contentsOf: root.appendingPathComponent("docs/reference/problems.md"), encoding: .utf8)
         #expect(HealthProblem.Kind.all.filter { !page.contains("\n| `\($0)` |") } == [])
     }
 }
