@@ -23,7 +23,9 @@ struct ConnectionAcceptor: Sendable {
         guard let proxies = configuration.trustedProxies else { return try serve(channel, of: peer) }
         let peerBytes = peer?.ipAddress.flatMap { IPAddress($0) }?.bytes
         guard proxies.contains(where: { $0.contains(peerBytes) }) else {
-            log("its address is not in proxy.protocol.trusted.addresses", about: peer)
+            // [proxy_not_trusted] A connection to a PROXY protocol listener came from an untrusted address. Remedy: Connect through the
+            // load balancer, or add its address to `proxy.protocol.trusted.addresses`.
+            log("its address is not in proxy.protocol.trusted.addresses [proxy_not_trusted]", about: peer)
             throw Refused()
         }
         // Until the header names the client, the socket counts towards no address's limit: all clients share the proxy's address.

@@ -14,8 +14,11 @@ struct ProxyHeader: Equatable {
 
         init(_ description: String) { self.description = description }
 
+        // [proxy_header_missing] A listener in `proxy.protocol.listeners` got a connection without the header. Remedy: Turn the header on
+        // in the load balancer, and connect through it.
         static let missing = Problem(
-            "it did not begin with a PROXY protocol header: connect through the proxy, and turn the header on there (send-proxy-v2)")
+            "it did not begin with a PROXY protocol header: connect through the proxy, and turn the header on there (send-proxy-v2) "
+                + "[proxy_header_missing]")
 
         static func invalid(_ version: Int, _ cause: String) -> Problem {
             Problem("its PROXY protocol v\(version) header is invalid: \(cause)")

@@ -3,6 +3,8 @@
 public func featureObjection(to node: NodeID, knowing oldest: FeatureLevel, _ newest: FeatureLevel, at level: FeatureLevel) -> String? {
     if oldest <= level, level <= newest { return nil }
     let known = oldest == newest ? "level \(newest)" : "levels \(oldest) to \(newest)"
+    // [feature_level_unsupported] A node's release, or its `feature-level-max`, does not support the cluster's feature level. Remedy:
+    // Upgrade the node, or remove the setting. See docs/reference/feature-levels.md.
     return "the cluster has feature level \(level), but node \(node) supports \(known): "
-        + (newest < level ? "upgrade it" : "upgrade the cluster to the previous release first")
+        + (newest < level ? "upgrade it" : "upgrade the cluster to the previous release first") + " [feature_level_unsupported]"
 }

@@ -18,7 +18,9 @@ package enum ForeignProtocol: Hashable, Sendable {
 
     /// What to log about a PROXY protocol header on a listener that does not expect one.
     package static func unexpectedProxyHeader(version: Int) -> String {
+        // [proxy_header_unexpected] A load balancer sends the PROXY protocol to a listener that does not expect it. Remedy: Add the
+        // listener to `proxy.protocol.listeners`, or turn the header off.
         "it sent a PROXY protocol v\(version) header, which this listener does not expect: "
-            + "add the listener to proxy.protocol.listeners, or turn the header off in the load balancer"
+            + "add the listener to proxy.protocol.listeners, or turn the header off in the load balancer [proxy_header_unexpected]"
     }
 }

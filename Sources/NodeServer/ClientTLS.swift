@@ -53,7 +53,9 @@ struct ClientTLS: ConnectionSecurity {
             throw TLSProblem("its certificate (\(certificate.subject)) has no \(name.rawValue) name, which tls.principal requires")
         }
         guard let name = rules.apply(to: text) else {
-            throw TLSProblem("no rule of ssl.principal.mapping.rules matches its name, \(text)")
+            // [no_mapping_rule] A client's certificate matches no principal mapping rule. Remedy: Add a rule to
+            // `ssl.principal.mapping.rules`, or end them with `DEFAULT`.
+            throw TLSProblem("no rule of ssl.principal.mapping.rules matches its name, \(text) [no_mapping_rule]")
         }
         return Principal(name: name)
     }

@@ -71,11 +71,12 @@ struct ClusterEntry {
         while !router.hasTried(others), ContinuousClock.now < deadline { try await Task.sleep(for: .milliseconds(5)) }
         let strangers = router.strangers
         guard strangers.count * 2 > others.count + 1 else { return }
+        // [wrong_cluster] The data directory belongs to another cluster than most nodes in `peers`. Remedy: Correct `peers` or `data-dir`.
         throw ConfigurationError(
             """
             \(options.dataDirectory) belongs to a different cluster than nodes \(strangers.map { "\($0)" }.joined(separator: ", ")): start this node \
             with an empty data directory to join their cluster, or without \
-            --peers to keep its own
+            --peers to keep its own [wrong_cluster]
             """)
     }
 
@@ -100,7 +101,11 @@ struct ClusterEntry {
             waited += 1
             guard waited % 250 == 0 else { continue }
             let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
-            logger.warning("still waiting for \(missing.isEmpty ? "the node with the lowest id" : "nodes \(missing)") to form the cluster")
+            // [waiting_for_peers] A new cluster needs all nodes in `peers` to bootstrap. Remedy: Start them, and check their addresses and
+            // certificates.
+            logger.warning(
+                "still waiting for \(missing.isEmpty ? "the node with the lowest id" : "nodes \(missing)") to form the cluster [waiting_for_peers]"
+            )
         }
     }
 

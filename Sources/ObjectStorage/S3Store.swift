@@ -112,7 +112,11 @@ package final class S3Store: ObjectStore {
         if response.headers.first(name: "x-amz-server-side-encryption")?.hasPrefix("aws:kms") == true {
             usesKMS.store(true, ordering: .relaxed)
         }
-        guard try holds(name, content) else { throw .unavailable("it accepted \(name), but does not return the same bytes") }
+        // [upload_not_stored] The object store acknowledged an upload that it does not hold. Remedy: Check that `archive.endpoint` is the
+        // S3 API, and that no proxy responds in its place.
+        guard try holds(name, content) else {
+            throw .unavailable("it accepted \(name), but does not return the same bytes [upload_not_stored]")
+        }
     }
 
     private func holds(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) -> Bool {

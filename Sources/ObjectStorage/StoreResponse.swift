@@ -31,7 +31,8 @@ struct StoreResponse {
         let code = errorCode
         switch status {
         case 412: return .exists
-        case 404 where code == "NoSuchBucket": return .refused("there is no bucket \(address.bucket)")
+        // [no_bucket] The archive's bucket does not exist. Remedy: Create it, or correct its name in `archive`.
+        case 404 where code == "NoSuchBucket": return .refused("there is no bucket \(address.bucket) [no_bucket]")
         case 404 where code == "NoSuchKey": return .notFound
         // The 404 of a web server, or of a proxy without a route, says nothing about the object.
         case 404: return .unavailable(isWebPage ? webPageText : errorText)
@@ -67,5 +68,9 @@ struct StoreResponse {
             || start.hasPrefix("<html")
     }
 
-    private var webPageText: String { "status \(status) with a web page: the endpoint is not an S3 API, or a proxy responds in its place" }
+    // [wrong_endpoint] The archive's endpoint responds with a web page. Remedy: Correct `archive.endpoint`. MinIO's console and SeaweedFS's
+    // filer have other ports than their S3 APIs.
+    private var webPageText: String {
+        "status \(status) with a web page: the endpoint is not an S3 API, or a proxy responds in its place [wrong_endpoint]"
+    }
 }

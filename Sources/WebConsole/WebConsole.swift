@@ -146,13 +146,17 @@ package actor WebConsole {
         // Any site can point its own name at this address, and a browser then treats the console as that site's origin (DNS rebinding).
         if let hosts, !hosts.contains(request.host), IPAddress(request.host) == nil {
             throw ConsoleProblem(
-                .forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token")
+                .forbidden,
+                "this node is not known as \(request.host): use its address or its advertised name, or set admin.token [unknown_host_name]")
         }
+        // [console_without_listener] The web console has no listener that it may use. Remedy: Add a SASL listener, or name one in
+        // `console.listener`.
         guard let target else {
             throw ConsoleProblem(
                 .forbidden,
                 "the console has no listener to connect through: it has no client certificate, and does not use a listener that is more restricted "
-                    + "than the admin port. Add a listener with SASL authentication (SASL_SSL), or name one in console.listener")
+                    + "than the admin port. Add a listener with SASL authentication (SASL_SSL), or name one in console.listener "
+                    + "[console_without_listener]")
         }
         guard let node else { throw ConsoleProblem(.unavailable, "the node is starting or stopping") }
         return (node, target)

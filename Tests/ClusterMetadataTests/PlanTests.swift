@@ -151,7 +151,7 @@ struct PlanTests {
         #expect(image.featureLevel == FeatureLevel(2))
         #expect(
             image.objection(to: NodeID(4), knowing: FeatureLevel(1)...FeatureLevel(1))
-                == "the cluster has feature level 2, but node 4 supports level 1: upgrade it")
+                == "the cluster has feature level 2, but node 4 supports level 1: upgrade it [feature_level_unsupported]")
         #expect(image.objection(to: NodeID(4), knowing: FeatureLevel(2)...FeatureLevel(5)) == nil)
         let copy = try MetadataImage(decoding: image.encoded)
         #expect(copy.featureLevel == FeatureLevel(2) && copy.nodes == image.nodes)

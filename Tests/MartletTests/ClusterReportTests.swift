@@ -103,7 +103,7 @@ struct ClusterReportTests {
         }
         #expect(report(endingIn: 30).lines.last == "all is well")
         let soon = report(endingIn: 29, 30)
-        #expect(soon.lines.suffix(2).first == "1. the certificate in /n.pem on node 2 expires in 29 days, on 2027-02-13")
+        #expect(soon.lines.suffix(2).first == "1. the certificate in /n.pem on node 2 expires in 29 days, on 2027-02-13 [certificate_ends]")
         #expect(soon.lines.last?.hasPrefix("   -> replace the certificate") == true)
         #expect(soon.hasOnlyWarnings && soon.nodes[1].certificates.map(\.daysLeft) == [29, 30])
         #expect(report(endingIn: -1).lines.suffix(2).first?.contains("expired on 2027-01-14") == true)

@@ -68,6 +68,7 @@ struct DiagnosisTests {
         let topic = ClusterView.Topic(name: "t", id: .zero, error: .none, isInternal: false, partitions: [partition])
         let running = facts { $0.view?.topics = [topic] }
         #expect(Diagnosis(running).lines.joined().contains("are running; if their logs report lost disks, run `martlet cluster recover"))
+        #expect(Diagnosis(running).lines.contains { $0.hasSuffix(" [no_leader]") })
         var down = without(2, .failed(.refused))
         down.view?.topics = [topic]
         #expect(!Diagnosis(down).lines.joined().contains("are running; if their logs report lost disks"))

@@ -1,3 +1,5 @@
+import ClusterMetadata
+import Environment
 import Foundation
 import Testing
 
@@ -61,6 +63,21 @@ struct SettingsDocumentTests {
         try Self.hold("docs/reference/configuration.md", after: "SettingsDocumentTests", tables.joined())
     }
 
+    @Test func theDocumentHasEveryTopicAndGroupSetting() throws {
+        let groups = GroupConfigs.all(in: MetadataImage(), node: NodeID(1), staticConfigs: [:]).map { config in
+            var entry = SettingEntry(config)
+            if config.effect == .stored { entry.meaning += " Accepted, but has no effect." }
+            return entry
+        }
+        let tables = [SettingTable.topics, SettingTable.Section(title: "Group settings", settings: groups)].map { section in
+            let rows = section.settings.map { setting -> [String] in
+                ["`\(setting.name)`", setting.standard.map { "`\($0)`" } ?? "", setting.allowed ?? "", setting.meaning]
+            }
+            return "\n## \(section.title)\n\n\(Self.markdown(["Setting", "Default", "Allowed", "Meaning"], rows))\n"
+        }
+        try Self.hold("docs/reference/topic-settings.md", after: "SettingsDocumentTests", tables.joined())
+    }
+
     private static func table(_ section: SettingTable.Section) -> String {
         let ownNames = section.settings.contains { !$0.environment.hasPrefix("MARTLET_SET_") }
         let rows = section.settings.map { setting in
@@ -70,10 +87,15 @@ struct SettingsDocumentTests {
                 kafka.isEmpty ? "`\(setting.name)`" : "`\(setting.name)` (Kafka: \(kafka))", setting.type, standard, setting.allowed ?? "",
             ]
             let last = ownNames ? "`\(setting.environment)` `\(setting.flag)`" : live(setting.changes)
-            return (fixed + [last, setting.meaning]).map { $0.replacing("|", with: "\\|") }
+            return fixed + [last, setting.meaning]
         }
         let heads = ["setting", "type", "default", "allowed", ownNames ? "environment, flag" : "live", ""]
-        return ([heads, heads.map { _ in "---" }] + rows).map { "| \($0.joined(separator: " | ")) |" }.joined(separator: "\n")
+        return markdown(heads, rows)
+    }
+
+    private static func markdown(_ heads: [String], _ rows: [[String]]) -> String {
+        let escaped = rows.map { row in row.map { $0.replacing("|", with: "\\|") } }
+        return ([heads, heads.map { _ in "---" }] + escaped).map { "| \($0.joined(separator: " | ")) |" }.joined(separator: "\n")
     }
 
     private static func live(_ changes: SettingEntry.Change) -> String {

@@ -75,7 +75,7 @@ struct StoreResponseTests {
         #expect(error(412) == .exists)
         #expect(error(404, "<Error><Code>NoSuchKey</Code></Error>") == .notFound)
         #expect(error(404, "404 page not found") == .unavailable("status 404") && error(404) == .unavailable("status 404"))
-        #expect(error(404, "<Error><Code>NoSuchBucket</Code></Error>") == .refused("there is no bucket b"))
+        #expect(error(404, "<Error><Code>NoSuchBucket</Code></Error>") == .refused("there is no bucket b [no_bucket]"))
         #expect(error(403, "<Error><Code>AccessDenied</Code><Message>No</Message></Error>") == .refused("status 403, AccessDenied, No"))
         for status in [409, 429, 500, 503] { #expect(error(status, "<Code>SlowDown</Code>") == .unavailable("status \(status), SlowDown")) }
     }

@@ -48,7 +48,9 @@ struct S3StoreTests {
     ])
     func anUploadWithoutConfirmationFails(response: StoreResponse) throws {
         let store = try ScriptedStore { _, _ in response }.open()
-        #expect(throws: ObjectStoreError.unavailable("it accepted a, but does not return the same bytes")) { try store.create("a", abc) }
+        #expect(throws: ObjectStoreError.unavailable("it accepted a, but does not return the same bytes [upload_not_stored]")) {
+            try store.create("a", abc)
+        }
         #expect(throws: ObjectStoreError.self) { try store.replace("a", abc) }
     }
 

@@ -85,17 +85,18 @@ import Testing
             objection(
                 PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)),
                 PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)))
-                == "the cluster has feature level 2, but node 2 supports level 1: upgrade it")
+                == "the cluster has feature level 2, but node 2 supports level 1: upgrade it [feature_level_unsupported]")
         #expect(
             objection(
                 PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)),
                 PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)))
-                == "the cluster has feature level 2, but node 1 supports level 1: upgrade it")
+                == "the cluster has feature level 2, but node 1 supports level 1: upgrade it [feature_level_unsupported]")
         #expect(
             objection(
                 PeerFeatures(known: FeatureLevel(3)...FeatureLevel(4)),
                 PeerFeatures(level: FeatureLevel(1), known: FeatureLevel(1)...FeatureLevel(2)))
-                == "the cluster has feature level 1, but node 2 supports levels 3 to 4: upgrade the cluster to the previous release first")
+                == "the cluster has feature level 1, but node 2 supports levels 3 to 4: upgrade the cluster to the previous release first [feature_level_unsupported]"
+        )
     }
 
     @Test func whoCannotTalkIsToldWhy() throws {

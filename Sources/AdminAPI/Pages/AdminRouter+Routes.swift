@@ -28,9 +28,14 @@ extension AdminRouter {
 
     private func respond(to request: AdminRequest, _ page: AdminPage?, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         if leadsToConsole(request) { return reply(.toConsole) }
+        // [unknown_host_name] Without a token or TLS, the admin port rejects unknown host names, to prevent DNS rebinding. Remedy: Use the
+        // node's address or advertised name, also as a reverse proxy's `Host`, or set `admin.token`.
         guard hosts?.admits(request.host, to: page) ?? true else {
             return reply(
-                .text(.forbidden, "this node is not known as \(request.host): use its address or its advertised name, or set admin.token"))
+                .text(
+                    .forbidden,
+                    "this node is not known as \(request.host): use its address or its advertised name, or set admin.token [unknown_host_name]"
+                ))
         }
         guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {

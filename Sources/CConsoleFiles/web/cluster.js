@@ -49,7 +49,9 @@ function verdict({ isWell, isComplete, findings, report }) {
   // The doctor's findings include the report's problems, but they arrive with a later update.
   const shown = findings.length ? findings : report.problems.map(({ text, remedy }) => ({ what: text, advice: remedy }));
   const warnings = report.problems.filter(({ severity }) => severity === "warning").map(({ text }) => text);
-  return shown.map(({ what, advice }) => notice(warnings.includes(what) ? "warn" : "bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice))));
+  const codes = new Map(report.problems.map(({ text, kind }) => [text, ` [${kind}]`]));
+  return shown.map(({ what, advice }) =>
+    notice(warnings.includes(what) ? "warn" : "bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice) + (codes.get(what) ?? ""))));
 }
 
 export function note() {

@@ -44,7 +44,7 @@ interface ClusterNode {
   id: number; address: string; rack?: string; isController: boolean; leads?: number; replicas: number; inSync: number; problem?: string;
   release?: string; state: string; certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
 }
-interface HealthProblem { severity: string; text: string; remedy: string }
+interface HealthProblem { kind: string; severity: string; text: string; remedy: string }
 interface Disk { node: number; totalBytes: number; freeBytes: number }
 interface ClusterPage {
   report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[]; note?: string };

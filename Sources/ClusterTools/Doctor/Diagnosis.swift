@@ -152,6 +152,6 @@ extension Diagnosis {
                     return ["  \(node.id)", node.address, responds, node.certificateEndsOn ?? "-"]
                 })
         }
-        return lines + TextLayout.problems(findings.map { ($0.what, $0.advice) }, note: note)
+        return lines + TextLayout.problems(findings.map { ($0.headline, $0.advice) }, note: note)
     }
 }

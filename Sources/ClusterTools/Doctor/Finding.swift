@@ -24,6 +24,9 @@ package struct Finding: Encodable, Equatable {
     var what: String
     /// What to do next, also without a full stop.
     var advice: String
+
+    /// What is wrong, followed by its code if it is a problem of the health verdict.
+    var headline: String { HealthProblem.Kind.all.first { Kind($0) == kind }.map { "\(what) [\($0)]" } ?? what }
 }
 
 extension Finding.Kind: Encodable {

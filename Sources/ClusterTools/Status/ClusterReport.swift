@@ -183,7 +183,7 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
-        return lines + TextLayout.problems(problems.map { ($0.text, $0.remedy) }, note: note)
+        return lines + TextLayout.problems(problems.map { ("\($0.text) [\($0.kind)]", $0.remedy) }, note: note)
     }
 
     /// Names the nodes whose old release keeps the cluster from raising its feature level.

@@ -124,6 +124,8 @@ extension Request {
     /// Closes the connection, which is the only way to send every client library to another node. librdkafka keeps using the same node
     /// while that responds, and would never learn the leaders that the other nodes know.
     func turnAway() {
-        connection.close(.server("this node is cut off from the majority of its cluster, and does not know the current leaders"))
+        // [cut_off] Clients reach this node, but it cannot reach most other nodes, so it disconnects them. Remedy: Check the network
+        // between the nodes, and their certificates.
+        connection.close(.server("this node is cut off from the majority of its cluster, and does not know the current leaders [cut_off]"))
     }
 }

@@ -36,9 +36,11 @@ package struct LostMajority: Equatable, Sendable {
             + (survivor.map { "Node \($0) has the most complete copy. " } ?? "") + Self.advice
     }
 
+    // [majority_lost] Too many replicas run with empty data directories to elect a leader. Remedy: Mount the missing disks, or see
+    // docs/operate/recovery.md.
     package static let advice =
         "If a disk is only not mounted, restart that node with it. If the data is lost, or this is a restore from a backup, "
-        + "run `martlet cluster recover --execute`"
+        + "run `martlet cluster recover --execute` [majority_lost]"
 
     package static func describe(emptied nodes: [NodeID]) -> String {
         let names = nodes.map { "\($0)" }.joined(separator: ", ")

@@ -87,6 +87,7 @@ struct MajorityWatch {
             lack.mayBeLedElsewhere
             ? "if those nodes are running, they lead these groups without this node, and clients are directed to them"
             : "writes to them fail until enough of those nodes are back; committed records can be read"
-        return "\(groups.joined(separator: ", ")) lack a majority of their nodes, because \(nodes) cannot be reached: \(consequence)"
+        return "\(groups.joined(separator: ", ")) lack a majority of their nodes, because \(nodes) cannot be reached: "
+            + "\(consequence) [no_majority]"
     }
 }

@@ -15,6 +15,8 @@ struct SlowSyncs {
         guard now >= next else { return nil }
         defer { (next, count, longest) = (now + Self.interval, 0, .zero) }
         let before = count > 1 ? "; \(count) slow syncs since the last such message, the longest \(longest.milliseconds) ms" : ""
-        return "the disk took \(took.milliseconds) ms to sync the journal, which delayed writes\(before)"
+        // [slow_sync] A slow sync of the journal delayed all writes. Remedy: Look for other programs that use the disk.
+        // `martlet_journal_sync_duration_seconds` shows how often it happens.
+        return "the disk took \(took.milliseconds) ms to sync the journal, which delayed writes\(before) [slow_sync]"
     }
 }

@@ -25,7 +25,7 @@ struct AddressVerdict: Equatable {
         } else {
             note =
                 "clients on other machines cannot reach this node, as node \(peer) has found: \(found.joined(separator: ", ")); "
-                + "set advertised to an address that they can reach (docs/operate/addresses.md)"
+                + "set advertised to an address that they can reach (docs/operate/addresses.md) [advertised_wrongly]"
         }
     }
 }

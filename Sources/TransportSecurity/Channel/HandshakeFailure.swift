@@ -89,7 +89,9 @@ struct HandshakeFailure: Hashable {
         if now < peer.notBefore {
             return "\(name) is not valid before \(CertificateExpiry.text(peer.notBefore)): is a clock wrong?"
         }
-        if !peer.isForClients { return "\(name) is not a client certificate: its extended key usage lacks clientAuth" }
+        // [certificate_usage] A certificate lacks an extended key usage. Remedy: Reissue it. Clients need `clientAuth`, and nodes also need
+        // `serverAuth`.
+        if !peer.isForClients { return "\(name) is not a client certificate: its extended key usage lacks clientAuth [certificate_usage]" }
         return "\(name) was issued by \(peer.issuer), which is not a trusted CA (tls.ca)"
     }
 

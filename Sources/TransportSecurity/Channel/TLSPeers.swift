@@ -44,7 +44,8 @@ public final class TLSPeers: Sendable {
         guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
         // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
         guard certificate.isForServers else {
-            return "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth"
+            return
+                "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth [certificate_usage]"
         }
         let name = Self.name(of: node)
         let isNamed = certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
