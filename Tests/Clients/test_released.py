@@ -22,7 +22,7 @@ from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.members import Group
 from harness.node import Node, binary
-from harness.released import ARCHIVE, RELEASES, V0_2, Release, restore_archive
+from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_3, Release, restore_archive
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
@@ -30,9 +30,10 @@ from harness.waiting import DEADLINE
 from test_cluster import finish, start_loads
 from test_kill import wait_for_progress
 
-pytestmark = [pytest.mark.computes(seconds=260), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
+pytestmark = [pytest.mark.computes(seconds=390), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
+since_0_2 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda release: release.name)
 
 
 def recorded(release: Release, case: str) -> dict[str, Any]:
@@ -55,7 +56,7 @@ def assert_access(node: Node, release: Release) -> None:
 def assert_stored(node: Node, release: Release, data_set: str) -> None:
     """A client that bootstraps from this node finds exactly what the release stored."""
     assert_contents({**release.stored(data_set), **recorded(release, data_set)}, contents(node.address))
-    if release is V0_2:
+    if release is not V0_1:
         assert_access(node, release)
 
 
@@ -83,11 +84,12 @@ def test_the_data_of_released_nodes_opens_whole(new_cluster: Callable[..., Clust
         assert_stored(node, release, "three-nodes")
 
 
-def test_the_stored_user_authenticates_and_the_stored_acls_apply(new_node: Callable[..., Node]) -> None:
-    node = new_node(V0_2.config, start=False)
-    V0_2.start_node(node)
+@since_0_2
+def test_the_stored_user_authenticates_and_the_stored_acls_apply(new_node: Callable[..., Node], release: Release) -> None:
+    node = new_node(release.config, start=False)
+    release.start_node(node)
     address = f"127.0.0.1:{node.login_port}"
-    stored = V0_2.stored("one-node")["topics"]["ledger"]["partitions"][0]
+    stored = release.stored("one-node")["topics"]["ledger"]["partitions"][0]
     for mechanism in (SCRAM_256, SCRAM_512):
         alice = Login(mechanism, "alice", "alice-secret").librdkafka
         records = read_to_end(address, [("ledger", 0)], "read_committed", {**alice, "group.id": "ledger-app"})
@@ -100,48 +102,64 @@ def test_the_stored_user_authenticates_and_the_stored_acls_apply(new_node: Calla
         ask_kafka_python(address, Login(SCRAM_256, "alice", "another-secret"))
 
 
-def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node: Callable[..., Node]) -> None:
-    node = new_node(V0_2.config, start=False)
-    V0_2.start_node(node)
+@since_0_2
+def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node: Callable[..., Node], release: Release) -> None:
+    node = new_node(release.config, start=False)
+    release.start_node(node)
 
     def transactions() -> list[tuple[str, int, str]]:
         return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
 
-    assert transactions() == [("ledger-1", 1002, "CompleteCommit")]
+    producer_id = 1002 if release is V0_2 else 1798448101144
+    assert transactions() == [("ledger-1", producer_id, "CompleteCommit")]
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
     writer.transact(["committed"], commit=True)
     deadline = time.monotonic() + DEADLINE
-    while (found := transactions()) != [("ledger-1", 1002, "CompleteCommit")]:
+    while (found := transactions()) != [("ledger-1", producer_id, "CompleteCommit")]:
         assert time.monotonic() < deadline, found
     *old, new = read_to_end(node.address, [("ledger", 0)], "read_committed")["ledger", 0]
-    assert summary(old).items() <= V0_2.stored("one-node")["topics"]["ledger"]["partitions"][0].items()
+    assert summary(old).items() <= release.stored("one-node")["topics"]["ledger"]["partitions"][0].items()
     assert new.value() == b"committed"
 
 
-def test_a_released_node_reads_from_its_archive(new_node: Callable[..., Node], store: FaultyStore) -> None:
-    node = new_node(V0_2.archive_config(store.endpoint), start=False)
-    V0_2.start_with_archive(node, store.endpoint, with_data=True)
+@since_0_2
+def test_a_released_node_reads_from_its_archive(new_node: Callable[..., Node], store: FaultyStore, release: Release) -> None:
+    node = new_node(release.archive_config(store.endpoint), start=False)
+    release.start_with_archive(node, store.endpoint, with_data=True)
     assert not list(node.directory.glob(f"data/partitions/*/{0:020}*.log")), "each partition's first records must be in the archive only"
-    assert_stored(node, V0_2, "archived")
+    assert_stored(node, release, "archived")
     assert node.stop() == 0
     node.start()
-    assert_stored(node, V0_2, "archived")
+    assert_stored(node, release, "archived")
 
 
-def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..., Node], store: FaultyStore) -> None:
-    node = new_node(V0_2.archive_config(store.endpoint), start=False)
-    V0_2.start_with_archive(node, store.endpoint, with_data=False)
+@since_0_2
+def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..., Node], store: FaultyStore, release: Release) -> None:
+    node = new_node(release.archive_config(store.endpoint), start=False)
+    release.start_with_archive(node, store.endpoint, with_data=False)
     verify = [binary(), "archive", "verify", "--archive", ARCHIVE, "--archive-endpoint", store.endpoint]
     subprocess.run(verify, env=VARIABLES, check=True, timeout=DEADLINE)
     restore_archive(node, store.endpoint)
-    stored, found = V0_2.stored("archived"), contents(node.address)
+    stored, found = release.stored("archived"), contents(node.address)
     assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
     del found["topic_ids"]  # a restore creates the topics again
-    for topic in found["topics"].values():  # the release left no gap in the leader epochs, and had no options
-        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":1000:whole")[0] + ":0"
+    if release is V0_2:  # it left no gap in the leader epochs, and had no options
+        for topic in found["topics"].values():
+            topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":1000:whole")[0] + ":0"
     # The topics differ from the listing: they gain `archive.origin`, and the archive is compacted further than the node's segments were.
-    assert_contents({"groups": stored["groups"], **recorded(V0_2, "restored")}, found)
+    assert_contents({"groups": stored["groups"], **recorded(release, "restored")}, found)
+
+
+def test_the_stored_offset_history_is_there_and_undoes_its_reset(new_node: Callable[..., Node]) -> None:
+    node = new_node(V0_3.config, start=False)
+    V0_3.start_node(node)
+    expected = json.loads((V0_3.folder / "history.json").read_text())
+    found = json.loads(node.martlet("groups", "history", "ledger-audit", "--no-samples", "--output", "json"))
+    assert [found[key] for key in ("current", "entries")] == [expected[key] for key in ("current", "entries")]
+    node.martlet("groups", "undo-reset", "ledger-audit", "--execute")
+    offsets = contents(node.address)["groups"]["ledger-audit"]
+    assert [offset for _, _, offset, _ in offsets] == [each["committed"] for each in expected["entries"][0]["partitions"]]
 
 
 class Commits:
@@ -189,7 +207,7 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
     first, _, third = cluster.nodes
     upgrade = Upgrade(cluster)
     libraries = {"confluent": ConfluentLoad, "kafka-python": KafkaPythonLoad, "java": JavaLoad}
-    if release is V0_2:
+    if release is not V0_1:
         del libraries["kafka-python"]  # it costs the most processor time, which the transactional producers need here
     loads = start_loads(cluster, list(libraries.values()), rate=100)
     with contextlib.ExitStack() as stack:
@@ -197,7 +215,7 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
         members = [member for commits in groups for member in commits.members]
         generations = [member.generation() for member in members]
         # Release 0.1.0 has no transactions.
-        transactions = stack.enter_context(contextlib.closing(TransactionalLoad(cluster))) if release is V0_2 else None
+        transactions = stack.enter_context(contextlib.closing(TransactionalLoad(cluster))) if release is not V0_1 else None
 
         def change(program: str | None, *, emptied: Node | None = None) -> str:
             """Restarts each node with another program. The emptied node loses its data and gets snapshots from the others."""

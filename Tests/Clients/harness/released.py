@@ -119,4 +119,5 @@ V0_2 = Release(
         "super.users": "User:ANONYMOUS",
     },
 )
-RELEASES = [V0_1, V0_2]
+V0_3 = Release("0.3.0", FOLDER / "0425457a", feature_level=10, config=V0_2.config)
+RELEASES = [V0_1, V0_2, V0_3]
