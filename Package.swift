@@ -217,7 +217,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment", "RecordFormats",
+                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 

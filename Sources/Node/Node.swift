@@ -29,6 +29,8 @@ package final class Node: Sendable {
     package let peerClient: any PeerClient
     let peerRequests: PeerRequests
     let peerHandlers: PeerHandlerTable
+    /// See ``RestoreNotice``.
+    let restoredAt: WallTime?
     let elections: ElectionLog
     /// The node's current health problems.
     package let problems = NodeProblems()
@@ -67,6 +69,7 @@ package final class Node: Sendable {
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
+        restoredAt = try RestoreNotice.read(from: environment.disk)
         var random = environment.random(for: "node")
         identity = try DirectoryIdentity.establish(
             configuration.id, disk: environment.disk, newDirectoryID: configuration.newDirectoryID ?? random.next())

@@ -6,6 +6,7 @@ package import Journal
 package enum StartError: Error, Sendable, CustomStringConvertible {
     case disk(DiskError)
     case unreadableIdentity(String)
+    case unreadableRestoreNotice
     case foreignDirectory(owner: NodeID, node: NodeID)
     case journal(JournalError)
     case checkpoint(ImageCheckpointError)
@@ -19,6 +20,9 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
         case .disk(let error): error.description
         case .unreadableIdentity(let path):
             "the file `\(path)` in the data directory cannot be parsed: is this a Martlet data directory? Choose another with --data-dir"
+        case .unreadableRestoreNotice:
+            "the file `\(RestoreNotice.path)` in the data directory is damaged: delete it if the node has served clients since its "
+                + "restore, and otherwise run `martlet cluster recover --execute --restored DATA_DIR` again"
         case .foreignDirectory(let owner, let node):
             "the data directory belongs to node \(owner), but this is node \(node): choose another with --data-dir, or set node.id to \(owner)"
         case .journal(let error): error.description

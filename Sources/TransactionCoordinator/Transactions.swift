@@ -58,6 +58,7 @@ package final class Transactions: CoordinatorLogic {
     /// Counted since this node became the leader.
     package private(set) var tally = TransactionTally()
     package private(set) lazy var commitHold = CommitHold(self)
+    package private(set) lazy var recoveryFence = RecoveryFence(self)
     /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
@@ -118,6 +119,7 @@ package final class Transactions: CoordinatorLogic {
         }
         // Resend the markers from a decision, because its effects wait until everything in the image is committed.
         if !open.isEmpty { retryAt = now }
+        recoveryFence.lead(at: now)
     }
 
     package func resign(_ error: CoordinatorError) {
@@ -145,6 +147,7 @@ package final class Transactions: CoordinatorLogic {
     package func timePassed(topics: any TopicView, _ decision: inout TransactionDecision) {
         commitHold.timePassed(&decision)
         resendMarkers(&decision)
+        recoveryFence.fenceIfRestored(&decision)
         abortLate(&decision)
         forgetIdle(&decision)
     }

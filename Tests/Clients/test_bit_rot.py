@@ -4,6 +4,7 @@ import pathlib
 import shutil
 from collections.abc import Callable
 
+import crc32c
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -13,7 +14,7 @@ from harness.admin import Metrics
 from harness.cluster import Cluster, is_well
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from test_archive import QUICK, archiving_node, until, wait_until_archived
+from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
 
 pytestmark = pytest.mark.sleeps(seconds=40)
 
@@ -72,6 +73,23 @@ def test_consumers_do_not_notice_a_damaged_leader(new_cluster: Callable[..., Clu
     assert leader.says("cannot be read on this node")
 
 
+def test_a_leader_whose_intact_batches_differ_from_the_majority_is_repaired(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={**FROM_DISK, "limits.scrub.interval-ms": 1000, "limits.scrub.bytes-per-second": 100 << 20})
+    fill(cluster, SEGMENTS)
+    leader = cluster.leader("orders", 0)
+    until(lambda: len(segments(leader)) > 3, "the leader has not stored all records")
+    for segment in segments(leader)[1:3]:
+        stored = segment.read_bytes()
+        checked = stored[21 : 12 + int.from_bytes(stored[8:12], "big")].replace(b"xxxxxxx", b"xxxyxxx", 1)
+        with segment.open("r+b") as file:
+            file.seek(17)
+            file.write(crc32c.crc32c(checked).to_bytes(4, "big") + checked)
+    assert leader.says("has other records at offset")
+    until(lambda: is_repaired(leader), "the segments are not repaired")
+    cluster.wait_whole()
+    assert values(Java(cluster.address)) == values(Confluent(cluster.address)) == VALUES
+
+
 def test_the_scrubber_repairs_a_follower_and_a_node_starts_without_its_partition(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(config={**FROM_DISK, "limits.scrub.interval-ms": 500})
     fill(cluster, SEGMENTS)
@@ -100,6 +118,19 @@ def test_a_single_node_repairs_from_tiered_storage(new_node: Callable[..., Node]
     node.start()
     assert values(Confluent(node.address)) == VALUES
     until(lambda: is_repaired(node) and is_well(node), "the segments are not repaired")
+
+
+def test_a_damaged_copy_of_archived_records_is_downloaded_again(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    node = archiving_node(new_node, store.endpoint, {**QUICK, **FROM_DISK})
+    fill(node, ARCHIVED)
+    wait_until_archived([node], "orders")
+    until(lambda: len(segments(node)) < 3, "the local segments are not deleted")
+    assert Confluent(node.address).consume("orders", 0, 0, 1, timeout=60)[0].value == VALUES[0]
+    with next((node.directory / "data/cold").glob("*-0-*")).open("r+b") as copy:
+        copy.seek(500)
+        copy.write(b"y")
+    assert values(Confluent(node.address)) == VALUES
+    assert node.says("is downloaded again")
 
 
 def test_without_a_healthy_copy_consumers_get_an_error_and_the_status_names_the_offsets(new_node: Callable[..., Node]) -> None:

@@ -10,14 +10,18 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters import Java
 from adapters.base import ClientError
+from harness.batches import batch
 from harness.cluster import Cluster
 from harness.contents import read_to_end
+from harness.members import Group
+from harness.node import Node
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
+from harness.wire import Wire
 from test_cluster import topic
 from test_majority import go_on_with, has_reached, lose_disk
 
-pytestmark = pytest.mark.sleeps(seconds=30)
+pytestmark = pytest.mark.sleeps(seconds=60)
 
 TIMEOUT_MS = 600_000
 """No transaction times out during a test."""
@@ -26,7 +30,7 @@ TIMEOUT_MS = 600_000
 class Librdkafka:
     """A transactional producer that runs the steps of java/Transacting.java."""
 
-    def __init__(self, cluster: Cluster, name: str):
+    def __init__(self, cluster: Cluster | Node, name: str):
         settings = {"transaction.timeout.ms": TIMEOUT_MS, "log_level": 0, "reconnect.backoff.max.ms": 500}
         self.producer, self.name = Producer({"bootstrap.servers": cluster.address, "transactional.id": name, **settings}), name
 
@@ -38,6 +42,8 @@ class Librdkafka:
                 self.producer.begin_transaction()
             elif action == "commit":
                 self.producer.commit_transaction(DEADLINE)
+            elif action == "abort":
+                self.producer.abort_transaction(DEADLINE)
             elif action == "write":
                 self.producer.produce(self.name, value.encode(), partition=0)
                 assert self.producer.flush(DEADLINE) == 0
@@ -47,7 +53,7 @@ class Librdkafka:
 
 
 class JavaClient:
-    def __init__(self, cluster: Cluster, name: str):
+    def __init__(self, cluster: Cluster | Node, name: str):
         self.java, self.name = Java(cluster.address), name
 
     def do(self, *steps: str) -> None:
@@ -94,7 +100,7 @@ def new_names(cluster: Cluster) -> dict[type[Client], str]:
     return names
 
 
-def new_names_on(cluster: Cluster, replicas: list[int]) -> dict[type[Client], str]:
+def new_names_on(cluster: Cluster | Node, replicas: list[int]) -> dict[type[Client], str]:
     """Like `new_names`, with each topic on these nodes."""
     names = {kind: fresh("payments") for kind in CLIENTS}
     admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
@@ -103,7 +109,7 @@ def new_names_on(cluster: Cluster, replicas: list[int]) -> dict[type[Client], st
     return names
 
 
-def committed(cluster: Cluster, name: str) -> list[bytes]:
+def committed(cluster: Cluster | Node, name: str) -> list[bytes]:
     return [record.value() for record in read_to_end(cluster.address, [(name, 0)], "read_committed")[name, 0]]
 
 
@@ -199,3 +205,98 @@ def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster
             client.do("begin", "write later", "commit")
         assert survivor.says(f"{name}-0: aborted a hanging transaction")
         until("consumers get the later transaction", lambda name=name: committed(cluster, name) == [b"kept", b"later"])
+
+
+@pytest.mark.timeout(240)
+def test_a_recovery_of_partitions_commits_neither_aborted_nor_incomplete_transactions(new_cluster: Callable[..., Cluster]) -> None:
+    """Node 3 misses the later writes, and then has the only replica of the partitions. The coordinators lose nothing."""
+    cluster = new_cluster()
+    survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
+    topics = [new_names_on(cluster, [3, 4, 5]) for _ in range(2)]
+    cluster.wait_whole()
+    with contextlib.ExitStack() as stack:
+        aborting, interrupted = ([stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()] for names in topics)
+        for client in aborting + interrupted:
+            client.do("begin", "write kept", "commit", "begin", "write debit")
+        assert survivor.stop() == 0
+        for client in aborting:
+            client.do("abort", "begin")
+        for client in aborting + interrupted:
+            client.do("write credit")
+        for node in lost:
+            lose_disk(node)
+        for node in [survivor, *lost]:
+            node.start()
+        for client in aborting:
+            client.do("commit")  # its marker waits for the recovery
+        until("the partitions are recovered", lambda: "-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
+        for client in aborting:
+            until("the marker is written", lambda name=client.name: "CompleteCommit" in survivor.martlet("transactions", "describe", name))
+            assert committed(cluster, client.name) == [b"kept"]
+        for client in interrupted:
+            with pytest.raises((KafkaException, ClientError), match="(?i)fenced|epoch|invalid.*state"):
+                client.do("commit")
+            assert committed(cluster, client.name) == [b"kept"]
+
+
+@contextlib.contextmanager
+def undone_by_snapshot(node: Node, *, declared: bool) -> Iterator[None]:
+    """Copies a single node's directory before the block, and starts the node from that copy after it."""
+    data, copy = node.directory / "data", node.directory / "copy"
+    assert node.stop() == 0
+    shutil.copytree(data, copy)
+    node.start()
+    yield
+    lose_disk(node)
+    copy.rename(data)
+    if declared:
+        node.martlet("cluster", "recover", "--execute", "--restored", str(data))
+    node.start()
+
+
+def test_a_transaction_that_spans_the_restore_of_a_single_node_cannot_commit(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    names = new_names_on(node, [1])
+    for directory, refusal in ((node.directory / "data", "stop all nodes"), (node.directory / "other", "not a node's data directory")):
+        assert refusal in node.martlet("cluster", "recover", "--execute", "--restored", str(directory), status=1)
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(running(kind(node, name))) for kind, name in names.items()]
+        for client in clients:
+            client.do("begin", "write kept", "commit", "begin", "write debit")
+        with undone_by_snapshot(node, declared=True):
+            for client in clients:
+                client.do("write credit")
+        for client in clients:
+            with pytest.raises((KafkaException, ClientError), match="(?i)fenced"):
+                client.do("commit")
+    for kind, name in names.items():
+        with running(kind(node, name)) as client:
+            client.do("begin", "write later", "commit")
+        until(f"{kind.__name__} has committed two transactions", lambda name=name: committed(node, name) == [b"kept", b"later"])
+
+
+@pytest.mark.parametrize("declared", [True, False], ids=["declared", "undeclared"])
+def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[..., Node], declared: bool) -> None:
+    node = new_node()
+    # The current Java client stalls only at times: it forgets its epochs if it happens to bootstrap again.
+    with Group(node, "java" if declared else "java-2.6", partitions=1) as java, Group(node, "confluent", partitions=1) as librdkafka:
+
+        def write_and_await(*offsets: int) -> None:
+            for group in (java, librdkafka):
+                with Wire(node.host, node.port) as wire:
+                    for offset in offsets:
+                        assert wire.produce(group.topic, 0, batch([b"x"])) == (0, offset)
+                group.wait_for(f"{group.library} has read offset {offsets[-1]}", lambda group=group: (0, offsets[-1]) in group.consumed())
+
+        for group in (java, librdkafka):
+            group.working(1)
+        write_and_await(0)
+        with undone_by_snapshot(node, declared=declared):
+            assert node.stop() == 0
+            node.start()
+            write_and_await(1)
+        write_and_await(1, 2)
+        if declared:
+            assert java.consumed().count((0, 1)) == 2, "the consumer notices that offset 1 has another record now"
+        else:
+            assert node.says("--restored")

@@ -43,6 +43,7 @@ import Testing
     @Test func batchesMarkersAndRestoresKeepTheirBytes() {
         let payload = ByteBuffer(bytes: [0, 1, 2])
         expect(.batch(payload), isEncodedAs: payload)
+        expect(.openingBatch(OpeningBatchCommand(number: 3, batch: payload)), isEncodedAs: Self.bytes(kind: 15, value: 3, payload: payload))
         expect(.marker(MarkerCommand(serial: .max, batch: payload)), isEncodedAs: Self.bytes(kind: 4, value: -1, payload: payload))
         expect(.archive(.restore(payload)), isEncodedAs: Self.bytes(kind: 7, value: 0, payload: payload))
     }
@@ -61,7 +62,7 @@ import Testing
     }
 
     @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {
-        for kind in 15...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
+        for kind in 16...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
         #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 0)) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 1, 0])) == nil)

@@ -108,6 +108,9 @@ extension OffsetManager {
         _ transaction: GroupTransaction, commits: Bool, reply: @escaping Reply<Void>, _ decision: inout GroupDecision
     ) {
         if !state.image.transactional.hasEnded(transaction) {
+            // Offsets of an earlier transaction are pending only if an unclean election has lost its marker, which may have been an abort.
+            let open = state.image.transactional.open(of: transaction.producerID) ?? transaction.number
+            let commits = commits && open >= transaction.number
             let groups = state.image.transactional.groups(of: transaction.producerID).map { name in
                 let changes = commits ? pendingTable(of: name, by: transaction.producerID).changes : []
                 return (name: name, growth: offsetTable(of: name).growth(by: changes))

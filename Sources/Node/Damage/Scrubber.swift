@@ -10,6 +10,7 @@ import TransactionCoordinator
 /// Verifies the files of all Raft groups of one core, at a bounded rate, so that damage is found while healthy copies still exist.
 final class Scrubber {
     private let context: CoreContext
+    private let disputes: ReplicaDisputes
     private let limits: ScrubLimits
     /// The Raft groups that this pass has not begun, last first.
     private var waiting: [RaftGroupID] = []
@@ -29,7 +30,8 @@ final class Scrubber {
     private static let stepBytesMin: Int64 = 64 << 10
     private static let firstDelay: Duration = .seconds(60)
 
-    init(_ context: CoreContext, at now: Instant) {
+    init(_ context: CoreContext, disputes: ReplicaDisputes, at now: Instant) {
+        self.disputes = disputes
         self.context = context
         limits = context.node.configuration.limits.scrub
         due = now + min(Self.firstDelay, limits.interval)
@@ -60,7 +62,7 @@ final class Scrubber {
 
     private func begin(_ group: RaftGroupID) {
         if let partition = context.engine.partition(group) {
-            let scrub = PartitionScrub(partition)
+            let scrub = PartitionScrub(partition, disputes: disputes)
             current = (group, scrub)
             return step(scrub, of: group)
         }
@@ -82,7 +84,11 @@ final class Scrubber {
         scrub.step(bytesMax: Self.stepBytes) { [weak self] outcome in
             guard let self else { return }
             switch outcome {
-            case .read(let bytes): return rest(after: bytes)
+            case .read(let bytes):
+                bytesRead += UInt64(bytes)
+                return rest(after: bytes)
+            // This node reads as much for the comparisons of others, so those count toward the rate.
+            case .compared(let bytes): return rest(after: bytes)
             case .manifestLost: rewriteCheckpoint(of: group)
             case .finished: current = nil
             }
@@ -97,7 +103,6 @@ final class Scrubber {
 
     private func rest(after bytes: Int64) {
         let environment = context.environment
-        bytesRead += UInt64(bytes)
         let rate = max(1, limits.bytesPerSecond / environment.cores.coreCount)
         due = environment.clock.now + .seconds(Double(max(bytes, Self.stepBytesMin)) / Double(rate))
         context.wake()

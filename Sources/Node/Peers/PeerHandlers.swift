@@ -39,6 +39,7 @@ struct PeerHandlers: Sendable {
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(ArchiveFlushCall.self) { flushArchive($0, respond: $2) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
+        table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
         table.add(RecoveryStepCall.self) { runRecoveryStep($0, respond: $2) }
@@ -47,6 +48,7 @@ struct PeerHandlers: Sendable {
         }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
+        table.add(AbortTransactionsCall.self) { abortTransactions($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
         table.add(PendingParticipantsCall.self) { findPendingParticipants($0, respond: $2) }
         return table
@@ -119,7 +121,14 @@ struct PeerHandlers: Sendable {
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {
         cores[owner(of: call.group)].post { core in
             guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
+            if case .checksums(let offsets, isDisputed: true) = call.request { core.selfRepair.disputes.open(offsets, of: partition) }
             RepairSource(partition).respond(to: call.request, of: peer, done: respond)
+        }
+    }
+
+    private func raiseLeaderEpoch(_ report: FutureEpochReport) {
+        cores[owner(of: report.group)].post { core in
+            if let partition = core.engine.partition(report.group) { core.engine.futureEpochs.raise(above: report.epoch, in: partition) }
         }
     }
 
@@ -169,6 +178,17 @@ struct PeerHandlers: Sendable {
     private func joinTransaction(_ call: JoinTransactionCall, respond: @escaping Respond<JoinTransactionCall>) {
         let join = TransactionJoin(call.transactionalID, call.producer, call.participants, adds: call.adds)
         home.post { $0.gateway.transactionJoiner.enterLocally(join, done: respond) }
+    }
+
+    private func abortTransactions(_ call: AbortTransactionsCall, respond: @escaping Respond<AbortTransactionsCall>) {
+        cores[owner(of: call.shard)].post { core in
+            guard let shard = core.gateway.transactions[call.shard] else { return respond(false) }
+            let reply: Reply<Void> = { if case .success = $0 { respond(true) } else { respond(false) } }
+            shard.perform(onFullDisk: true, reply: reply) { transactions, decision in
+                transactions.recoveryFence.abortTransactions(in: Set(call.participants), &decision)
+                decision.answer(reply, ())
+            }
+        }
     }
 
     private func findOpenTransaction(_ call: OpenTransactionCall, respond: @escaping Respond<OpenTransactionCall>) {

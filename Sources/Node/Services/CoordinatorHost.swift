@@ -100,6 +100,7 @@ final class CoordinatorHost: CoreService {
         let logic = Transactions(
             settings: settings, producerIDs: CoreProducerIDs(gateway: gateway), mutant: node.configuration.mutant,
             memory: .limited(for: "a transactional id", by: gateway.shared, budget: node.coordinatorBudget))
+        logic.recoveryFence.restoredAt = node.restoredAt
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
             performer: TransactionMarkerSender(context), environment: node.environment, mutant: node.configuration.mutant)

@@ -20,15 +20,21 @@ final class HangingTransactionAborter {
 
     /// Identifies the transaction that a round found.
     private enum Found {
-        case records(epoch: Int16, offsets: ClosedRange<Int64>)
+        /// - `number`: 0 if the partition does not know it.
+        case records(epoch: Int16, number: UInt64, offsets: ClosedRange<Int64>)
         case offsets(number: UInt64)
 
         /// False if the coordinator lists the participant only for a later transaction.
         func isCovered(by pending: PendingParticipants) -> Bool {
             switch self {
-            case .records(let epoch, _): epoch >= pending.epochMin
+            case .records(let epoch, let number, _): epoch >= pending.epochMin && (number == 0 || number >= pending.numberMin)
             case .offsets(let number): number >= pending.numberMin
             }
+        }
+
+        /// Whether the producer can still write records with the epoch of these.
+        func sharesEpoch(with pending: PendingParticipants) -> Bool {
+            if case .records(let epoch, _, _) = self { epoch >= pending.epochMin } else { false }
         }
     }
 
@@ -42,8 +48,8 @@ final class HangingTransactionAborter {
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
         guard partition.isLeading, partition.lastStableOffset < partition.highWatermark else { return }
-        for (producer, epoch, offsets) in partition.producers.openTransactions {
-            found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, offsets: offsets)
+        for (producer, epoch, number, offsets) in partition.producers.openTransactions {
+            found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, number: number, offsets: offsets)
         }
     }
 
@@ -85,7 +91,7 @@ final class HangingTransactionAborter {
                 }
             }
             let byProducer = Dictionary(grouping: listed, by: \.producerID)
-            let current = unlisted.filter { place, found in byProducer[place.producerID]?.contains(where: found.isCovered) == true }
+            let current = unlisted.filter { place, found in byProducer[place.producerID]?.contains(where: found.sharesEpoch) == true }
             self?.abortUnlisted(unlisted, joinable: joinable.union(current.keys), asking: shards.dropFirst())
         }
     }
@@ -94,7 +100,7 @@ final class HangingTransactionAborter {
     private func abort(_ found: Found, in place: Place, isFenced: Bool) {
         let (participant, producer) = (place.participant, place.producerID)
         switch found {
-        case .records(let epoch, let offsets):
+        case .records(let epoch, _, let offsets):
             guard let partition = context.engine.partition(participant), let open = partition.producers.openOffsets(of: producer),
                 open.lowerBound == offsets.lowerBound
             else { return }

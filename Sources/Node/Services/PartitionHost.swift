@@ -4,6 +4,7 @@ import Environment
 import Gateway
 import Journal
 import KafkaProtocol
+import PeerCalls
 import Raft
 import RecordLog
 import Replication
@@ -40,6 +41,9 @@ final class PartitionHost: CoreService {
         self.selfRepair = selfRepair
         self.leftovers = leftovers
         self.archive = archive
+        context.engine.futureEpochs.forward = { [peerClient = context.node.peerClient] epoch, group, leader in
+            peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
+        }
         openSegments = OpenSegments(context.node.configuration.limits.recordLog, sharedBy: context.environment.cores.coreCount)
     }
 
@@ -211,6 +215,7 @@ final class PartitionHost: CoreService {
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         if let tailShare { partition.limitTail(to: tailShare) }
+        partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.node.restoredAt)
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false

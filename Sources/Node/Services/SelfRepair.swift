@@ -6,17 +6,19 @@ import Storage
 final class SelfRepair: CoreService {
     let link: RepairLink
     let segments: SegmentRepairs
+    let disputes: ReplicaDisputes
     let lostManifests: LostManifests
     private let context: CoreContext
     private let scrubber: Scrubber
-    private var reported: [NodeProblem?] = [nil, nil]
+    private var reported: [NodeProblem?] = [nil, nil, nil]
 
     init(_ context: CoreContext, at now: Instant) {
         self.context = context
         link = RepairLink(context.node, core: context.index)
         segments = SegmentRepairs(environment: context.environment, core: context.index, peers: link)
         lostManifests = LostManifests(context, link: link)
-        scrubber = Scrubber(context, at: now)
+        disputes = ReplicaDisputes(environment: context.environment, core: context.index, peers: link)
+        scrubber = Scrubber(context, disputes: disputes, at: now)
         segments.repaired = { [unowned replication = context.replication] in replication.checkpoint([$0], always: true) }
     }
 
@@ -25,7 +27,8 @@ final class SelfRepair: CoreService {
         let others = Instant.earliest(link.turn(at: now), scrubber.turn(at: now))
         report(segments.problem, in: 0)
         report(lostManifests.problem, in: 1)
-        return Instant.earliest(repairs, others)
+        report(disputes.problem, in: 2)
+        return Instant.earliest(Instant.earliest(repairs, others), disputes.turn(at: now))
     }
 
     private func report(_ problem: NodeProblem?, in slot: Int) {

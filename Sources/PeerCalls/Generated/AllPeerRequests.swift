@@ -16,6 +16,8 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     OpenTransactionCall.self,  // 139
     ClientTracesCall.self,  // 140
     PendingParticipantsCall.self,  // 141
+    AbortTransactionsCall.self,  // 146
+    FutureEpochReport.self,  // 147
     DiskReport.self,  // 150
     RepairCall.self,  // 151
     EndpointsCall.self,  // 160

@@ -4,6 +4,7 @@ package import Coordination
 package import Environment
 import NIOCore
 import Raft
+package import RecordLog
 package import Storage
 
 /// Reports to the leader of some partitions how far the sender has compacted its replicas.
@@ -127,6 +128,10 @@ extension RepairRequest: PeerValue {
         case 1:
             let including = try LogPosition(from: &reader)
             self = .manifest(including: including)
+        case 2:
+            let offsets = try OffsetRange.read(from: &reader)
+            let isDisputed = try Bool(from: &reader)
+            self = .checksums(offsets, isDisputed: isDisputed)
         case let number: throw EntryCodingError(unknownKind: number, of: "a repair request")
         }
     }
@@ -141,6 +146,10 @@ extension RepairRequest: PeerValue {
         case .manifest(let including):
             writer.int(UInt8(1))
             including.write(to: &writer)
+        case .checksums(let offsets, let isDisputed):
+            writer.int(UInt8(2))
+            OffsetRange.write(offsets, to: &writer)
+            isDisputed.write(to: &writer)
         }
     }
 }
@@ -159,6 +168,10 @@ extension RepairResponse: PeerValue {
             self = .noHealthyCopy
         case 3:
             self = .unavailable
+        case 4:
+            let batches = try [BatchChecksum](from: &reader)
+            let end = try Int64(from: &reader)
+            self = .checksums(batches, end: end)
         case let number: throw EntryCodingError(unknownKind: number, of: "a repair response")
         }
     }
@@ -176,7 +189,54 @@ extension RepairResponse: PeerValue {
             writer.int(UInt8(2))
         case .unavailable:
             writer.int(UInt8(3))
+        case .checksums(let batches, let end):
+            writer.int(UInt8(4))
+            batches.write(to: &writer)
+            end.write(to: &writer)
         }
+    }
+}
+
+extension BatchChecksum: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let offsets = try OffsetRange.read(from: &reader)
+        let leaderEpoch = try Int32(from: &reader)
+        let producerID = try Int64(from: &reader)
+        let isTransactional = try Bool(from: &reader)
+        let crc = try Int32?(from: &reader)
+        self.init(offsets: offsets, leaderEpoch: leaderEpoch, producerID: producerID, isTransactional: isTransactional, crc: crc)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        OffsetRange.write(self.offsets, to: &writer)
+        self.leaderEpoch.write(to: &writer)
+        self.producerID.write(to: &writer)
+        self.isTransactional.write(to: &writer)
+        self.crc.write(to: &writer)
+    }
+}
+
+/// Reports to a partition's leader that a client insists on a leader epoch which the sender's replica has never had.
+package struct FutureEpochReport: PeerNotification, Equatable {
+    package static let kind: UInt8 = 147
+
+    package var group: RaftGroupID
+    package var epoch: Int32
+
+    package init(group: RaftGroupID, epoch: Int32) {
+        self.group = group
+        self.epoch = epoch
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let epoch = try Int32(from: &reader)
+        self.init(group: group, epoch: epoch)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.epoch.write(to: &writer)
     }
 }
 

@@ -181,3 +181,32 @@ extension PendingParticipants: PeerValue {
         self.participants.write(to: &writer)
     }
 }
+
+/// Has a transaction coordinator shard abort the open transactions with one of these participants, which an unclean election recovers. The
+/// response is false if the node does not lead the shard.
+package struct AbortTransactionsCall: PeerCall {
+    package static let kind: UInt8 = 146
+    package typealias Response = Bool
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = false
+
+    package var shard: RaftGroupID
+    package var participants: [RaftGroupID]
+
+    package init(shard: RaftGroupID, participants: [RaftGroupID]) {
+        self.shard = shard
+        self.participants = participants
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let shard = try RaftGroupID(from: &reader)
+        let participants = try [RaftGroupID](from: &reader)
+        self.init(shard: shard, participants: participants)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.shard.write(to: &writer)
+        self.participants.write(to: &writer)
+    }
+}

@@ -1,25 +1,25 @@
 import Environment
 
-extension RaftGroup {
-    /// The value to compare among voters. An enum instead of a closure, because this runs on every acknowledgement.
-    enum Measure {
-        /// How much of the log is durable.
-        case durable
-        /// The newest read round that the voter has confirmed. The leader counts as confirming every round.
-        case readRound
-        /// 1 if the voter was heard from since the last quorum check, otherwise 0.
-        case activity
-    }
+/// The value to compare among voters. An enum instead of a closure, because this runs on every acknowledgement.
+enum QuorumMeasure {
+    /// How much of the log is durable.
+    case durable
+    /// The newest read round that the voter has confirmed. The leader counts as confirming every round.
+    case readRound
+    /// 1 if the voter was heard from since the last quorum check, otherwise 0.
+    case activity
+}
 
+extension RaftGroup {
     /// The largest value that a majority of the voters has reached. A joint configuration needs a majority of the outgoing voters too.
-    func quorumValue(_ measure: Measure) -> UInt64 {
+    func quorumValue(_ measure: QuorumMeasure) -> UInt64 {
         let configuration = membership.current
         let incoming = majorityValue(configuration.voters, measure)
         return configuration.isJoint ? min(incoming, majorityValue(configuration.outgoing, measure)) : incoming
     }
 
     /// There are few voters (about 7 at most), so comparing all pairs is faster than sorting, and does not allocate.
-    private func majorityValue(_ voters: [VoterID], _ measure: Measure) -> UInt64 {
+    private func majorityValue(_ voters: [VoterID], _ measure: QuorumMeasure) -> UInt64 {
         if voters.count == 1 { return value(of: voters[0], measure) }
         let quorum = voters.count / 2 + 1
         var best: UInt64 = 0
@@ -33,7 +33,7 @@ extension RaftGroup {
         return best
     }
 
-    private func value(of voter: VoterID, _ measure: Measure) -> UInt64 {
+    private func value(of voter: VoterID, _ measure: QuorumMeasure) -> UInt64 {
         if voter == id {
             switch measure {
             case .durable: return mutant == .answerBeforeSync ? log.last.index.rawValue : stable.rawValue

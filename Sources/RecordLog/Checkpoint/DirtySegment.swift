@@ -17,7 +17,8 @@ struct DirtySegment: Sendable {
     init(_ segment: Segment, of log: PartitionLog) throws(RecordLogError) {
         source =
             segment.unwatchedSize > segment.durableSize
-            ? .evicted(SegmentReader(segment, of: log), unsyncedFrom: segment.durableSize) : .open(try log.file(of: segment))
+            ? .evicted(SegmentReader(segment, of: log).ignoringOutvoted, unsyncedFrom: segment.durableSize)
+            : .open(try log.file(of: segment))
     }
 
     /// Blocks.

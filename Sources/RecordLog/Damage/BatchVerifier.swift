@@ -9,6 +9,7 @@ struct BatchVerifier {
     private var scanner: BatchScanner
     private let path: String
     private var epochs: ArraySlice<EpochTable.Entry>
+    private let outvoted: Range<Int64>?
     /// The end of the last verified batch, in bytes.
     private(set) var position: Int64
     /// The offset after the last verified batch.
@@ -16,6 +17,7 @@ struct BatchVerifier {
 
     /// Small enough to stay in the processor's cache between the read and the checksum.
     private static let chunkBytes: Int64 = 64 << 10
+    static let outvotedReason = "most replicas have other records here"
 
     /// - Parameters:
     ///   - offset: the least offset that the batch at `position` may have.
@@ -24,7 +26,7 @@ struct BatchVerifier {
         scanner = BatchScanner(
             file, from: position, offset: offset, limit: segment.size, endOffset: segment.endOffset,
             chunkBytes: Int(min(bytes, Self.chunkBytes)))
-        (path, epochs) = (file.path, segment.epochs.entries[...])
+        (path, epochs, outvoted) = (file.path, segment.epochs.entries[...], segment.outvoted)
         (self.position, self.offset) = (position, offset)
     }
 
@@ -35,8 +37,12 @@ struct BatchVerifier {
 
     /// Verifies one batch.
     /// - Returns: false at the end of the segment.
-    mutating func next() throws(RecordLogError) -> Bool {
-        guard let frame = try scanner.next() else { return false }
+    mutating func next() throws(RecordLogError) -> Bool { try nextHeader() != nil }
+
+    /// Verifies one batch.
+    /// - Returns: nil at the end of the segment.
+    mutating func nextHeader() throws(RecordLogError) -> RecordBatchHeader? {
+        guard let frame = try scanner.next() else { return nil }
         let header = frame.header
         guard try scanner.checksum(of: frame) == header.crc else { throw damaged("the batch's checksum does not match") }
         // A base offset that has grown looks like a gap left by compaction, but the batch then overlaps the next one.
@@ -47,8 +53,9 @@ struct BatchVerifier {
         if let epoch = epochs.first, epoch.startOffset <= header.lastOffset, epoch.epoch != header.partitionLeaderEpoch {
             throw damaged("the batch has leader epoch \(header.partitionLeaderEpoch) instead of \(epoch.epoch)")
         }
+        if let outvoted, outvoted.contains(header.baseOffset) { throw damaged(Self.outvotedReason) }
         (position, offset) = (frame.end, header.nextOffset)
-        return true
+        return header
     }
 
     private func damaged(_ reason: String) -> RecordLogError { .corrupt(file: path, position: position, offset: offset, reason: reason) }

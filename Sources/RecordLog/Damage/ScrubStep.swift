@@ -16,6 +16,8 @@ package struct ScrubStep: Sendable {
     var position: Int64
     package internal(set) var place: ScrubPlace
     package private(set) var bytesRead: Int64 = 0
+    /// The batches that were verified.
+    package private(set) var checksums: [BatchChecksum] = []
     /// The index file was damaged, and has been removed. The next read of the segment builds a new one.
     package private(set) var hasRemovedIndex = false
     private(set) var failure: RecordLogError?
@@ -31,7 +33,9 @@ package struct ScrubStep: Sendable {
             let wasCached = file.isInMemory(from: position, count: count)
             var verifier = BatchVerifier(file, of: reader, from: position, offset: position == 0 ? reader.baseOffset : place.offset)
             defer { bytesRead = verifier.position - position }
-            try verifier.verify(upTo: position + Int64(count))
+            while verifier.position < position + Int64(count), let header = try verifier.nextHeader() {
+                checksums.append(BatchChecksum(header))
+            }
             // The scrubber must not push the records that consumers read out of the page cache.
             if !wasCached { file.dropFromMemory(from: position, count: Int(verifier.position - position)) }
             if verifier.position < reader.size {

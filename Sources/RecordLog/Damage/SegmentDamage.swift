@@ -14,7 +14,7 @@ package struct SegmentDamage: Hashable, Sendable {
 
 extension RecordLogError {
     /// The file that this error shows to be damaged, if it does.
-    var damagedFile: String? {
+    package var damagedFile: String? {
         switch self {
         case .corrupt(let file, let position, _, _): position >= 0 ? file : nil
         case .segmentShort(let file, _, _, _), .segmentMissing(let file, _): file

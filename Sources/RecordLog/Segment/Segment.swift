@@ -34,6 +34,8 @@ final class Segment {
     var mayHaveIndexFile = true
     /// The most recently found comes last.
     var damage: [SegmentDamage] = []
+    /// From the first to the last batch that differs from those of most replicas.
+    var outvoted: Range<Int64>?
 
     init(_ id: SegmentID) {
         self.id = id

@@ -22,6 +22,8 @@ struct SegmentReader: Sendable {
     private(set) var epochs = EpochTable()
     /// The first offset of each known damaged range.
     private(set) var damagedOffsets: [Int64] = []
+    /// See ``Segment/outvoted``.
+    private(set) var outvoted: Range<Int64>?
     /// Batches from this offset on are not verified while they are in the page cache.
     var trustedFrom = Int64.max
     private var verifies = true
@@ -43,6 +45,7 @@ struct SegmentReader: Sendable {
         mayHaveIndexFile = segment.mayHaveIndexFile
         epochs = log.epochs
         damagedOffsets = segment.damage.map(\.offsets.lowerBound)
+        outvoted = segment.outvoted
         verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
@@ -70,6 +73,13 @@ struct SegmentReader: Sendable {
     var reopened: SegmentReader {
         var reader = self
         (reader.file, reader.mayHaveIndexFile) = (nil, true)
+        return reader
+    }
+
+    /// A reader that only verifies that the file has what this replica wrote.
+    var ignoringOutvoted: SegmentReader {
+        var reader = self
+        reader.outvoted = nil
         return reader
     }
 

@@ -18,6 +18,12 @@ extension Replica {
 
     public func isDamaged(on node: NodeID) -> Bool { damagedUntil[node].map { core.environment.clock.now < $0 } ?? false }
 
+    /// See ``RaftGroup/renewLeadership(after:)``.
+    public func renewLeadership(after floor: Term) -> Bool {
+        defer { core.markDirty(self) }
+        return raft.renewLeadership(after: floor)
+    }
+
     /// Another member knows that this entry is committed.
     public func noteCommitted(_ position: LogPosition) {
         raft.noteCommitted(position)

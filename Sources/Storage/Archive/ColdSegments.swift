@@ -189,6 +189,14 @@ package final class ColdSegments {
         removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })
     }
 
+    /// Drops the copy that an error shows to be damaged, if any. The next read downloads it again.
+    func dropCopy(damagedBy error: RecordLogError) {
+        guard let path = error.damagedFile else { return }
+        let damaged = cache.removeAll { $1.path == path }
+        if !damaged.isEmpty { environment?.log(.warning, "a copy of archived records cannot be read, and is downloaded again: \(error)") }
+        removeFiles(of: damaged)
+    }
+
     private func removeFiles(of copies: [ColdCopy], on lane: (any Lane)? = nil) {
         guard let environment, !copies.isEmpty else { return }
         let paths = copies.map(\.path)

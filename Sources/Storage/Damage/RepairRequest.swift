@@ -1,14 +1,18 @@
 package import Environment
 package import NIOCore
 package import Raft
+package import RecordLog
 
-/// What a replica with damaged files requests from another replica of the partition.
+/// What a replica requests from another replica of the partition, to find or repair damage.
 package enum RepairRequest: Equatable, Sendable {
     /// The first batches in a range of offsets.
     /// - `cleanedUpTo`: the copy must be compacted at least this far. Older values and aborted records would otherwise come back.
     case records(Range<Int64>, cleanedUpTo: Int64, bytesMax: Int)
     /// A manifest that includes this Raft entry, which the requester knows to be committed.
     case manifest(including: LogPosition)
+    /// The checksums of the first batches in a range of offsets. Since `FeatureLevel.replicaComparison`.
+    /// - `isDisputed`: the requester has found that replicas differ, so the receiver should examine its own copy too.
+    case checksums(Range<Int64>, isDisputed: Bool)
 }
 
 package enum RepairResponse: Equatable, Sendable {
@@ -19,6 +23,8 @@ package enum RepairResponse: Equatable, Sendable {
     case noHealthyCopy
     /// The copy cannot be used now, but perhaps later.
     case unavailable
+    /// See `ChecksumList`.
+    case checksums([BatchChecksum], end: Int64)
 }
 
 /// How a core reaches the other replicas.

@@ -23,6 +23,8 @@ package struct RepairSource {
             done(response)
         }
         switch request {
+        case .checksums(let offsets, _):
+            ReplicaChecksums.read(offsets, of: partition) { done($0.map { .checksums($0.batches, end: $0.end) } ?? .unavailable) }
         case .manifest(let position): finish(manifest(including: position, for: node))
         case .records(let offsets, let cleanedUpTo, let bytesMax):
             guard offsets.lowerBound >= partition.log.startOffset, offsets.upperBound <= partition.highWatermark else {
@@ -62,6 +64,11 @@ package struct RepairSource {
     ) {
         partition.runSearch(search) { search throws(RecordLogError) -> RepairResponse in
             let read = try search.read(from: offsets.lowerBound, upTo: offsets.upperBound, maxBytes: bytesMax, minOneBatch: true)
+            if read.byteCount == 0 {
+                // Replicas that differ may cut their batches differently. A batch that crosses the range's end is no gap.
+                let next = try search.read(from: offsets.lowerBound, upTo: .max, maxBytes: 1, minOneBatch: true)
+                if next.byteCount > 0, next.baseOffset < offsets.upperBound { return .unavailable }
+            }
             return .records(try read.bytes(), end: read.byteCount == 0 ? offsets.upperBound : read.nextOffset)
         } done: { result in
             switch result {

@@ -9,6 +9,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     /// The local cache of archived segments.
     package let cold = ColdSegments()
+    package let futureEpochs = FutureLeaderEpochs()
 
     /// Caches ``all``.
     private var sorted: [Partition]?
@@ -25,7 +26,10 @@ package final class EmbeddedEngine: StorageEngine {
     }
 
     /// Only unregisters the partition. The replication core removes its Raft group and its files.
-    package func remove(_ group: RaftGroupID) { (partitions[group], sorted) = (nil, nil) }
+    package func remove(_ group: RaftGroupID) {
+        (partitions[group], sorted) = (nil, nil)
+        futureEpochs.forget(group)
+    }
 
     /// Sorted by Raft group id.
     package var all: [Partition] {
@@ -78,11 +82,13 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
+        futureEpochs.note(request.currentLeaderEpoch, in: partition)
         partition.reader.read(request, done: done)
     }
 
     package func offset(_ query: OffsetQuery, in group: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
+        futureEpochs.note(query.currentLeaderEpoch, in: partition)
         partition.offsets.find(query, done: done)
     }
 

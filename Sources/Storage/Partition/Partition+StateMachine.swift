@@ -31,7 +31,8 @@ extension Partition: StateMachine {
             }
             switch content {
             case .batch(let bytes): batches.append(bytes, of: entry)
-            case .marker(let marker): batches.append(marker.batch, of: entry, markerSerial: marker.serial)
+            case .openingBatch(let opening): batches.append(opening.batch, of: entry, transaction: opening.number)
+            case .marker(let marker): batches.append(marker.batch, of: entry, transaction: marker.serial)
             default:
                 guard flush(&batches, upTo: position, &applied), replayCommand(content, of: entry) else { return applied }
                 state.completeCommand(at: entry.index)
@@ -62,7 +63,7 @@ extension Partition: StateMachine {
     /// - Returns: false if the disk is full. The entry is offered again later.
     private func replayCommand(_ content: PartitionEntry, of entry: LogEntry) -> Bool {
         switch content {
-        case .batch, .marker: violated("batches must be appended together, not entry by entry")
+        case .batch, .openingBatch, .marker: violated("batches must be appended together, not entry by entry")
         case .producers(let command): state.image.producers.replay(command)
         case .abortIndex: AbortIndexer.replayIndexing(in: state)
         case .retention(let command): retention.replay(command)
@@ -80,7 +81,10 @@ extension Partition: StateMachine {
         state.changeRole(to: .follower(leaderlessSince: nil))
         activeArchiver = nil
         switch role {
-        case .leader(let term): state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
+        case .leader(let term):
+            // Clients may know this leader epoch from before a restore, so no record may get it again.
+            if term <= state.lostTermMax, replica.renewLeadership(after: state.lostTermMax) { break }
+            state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
         case .readOnly(let term): state.changeRole(to: .readOnly(lastTerm: term))
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }

@@ -103,6 +103,15 @@ package final class Partition {
         state.unarchived.note(end: highWatermark, archivedEnd: end, at: now)
     }
 
+    /// Call it before the replica is added to its core.
+    /// - Parameters:
+    ///   - isFromDisk: the replica existed before the node started.
+    ///   - restoredAt: when the data directory was last restored from a backup.
+    package func noteOrigin(isFromDisk: Bool, restoredAt: WallTime?) {
+        state.mayBeRolledBack = isFromDisk
+        state.lostTermMax = restoredAt.map(Term.init(exceedingThoseBefore:)) ?? .zero
+    }
+
     /// Limits how many bytes of the newest records the partition keeps in memory.
     package func limitTail(to bytes: Int) {
         state.log.configuration.limits.tailBytesMax = bytes

@@ -35,9 +35,11 @@ struct PartitionAppender {
         let baseOffset = leadership.nextOffset
         // This is the only writer of these bytes: the gateway has handed them over, and nothing reads them before they are committed.
         RecordBatchHeader.unsafePatch(shared: batch.bytes, baseOffset: baseOffset, leaderEpoch: leadership.epoch)
+        let number = producers.transactionOpened(by: batch)
+        let entry = number.map { OpeningBatchCommand(number: $0, batch: batch.bytes).frame.encoded } ?? batch.bytes
         let index: LogIndex
         do throws(ProposalRefused) {
-            index = try partition.replica.propose(batch.bytes)
+            index = try partition.replica.propose(entry)
         } catch {
             if case .diskFull = error, partition.mutant == .fullDiskAcknowledged {
                 return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)))
@@ -45,7 +47,7 @@ struct PartitionAppender {
             leadership.refusedAt = partition.environment.clock.now
             throw StorageError(error)
         }
-        producers.noteProposed(batch, at: baseOffset, leadership)
+        producers.noteProposed(batch, at: baseOffset, opening: number, leadership)
         leadership.nextOffset = baseOffset + Int64(batch.recordCount)
         leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: baseOffset, done: [done]))
         producers.evictIfFull(leadership)
@@ -72,11 +74,11 @@ struct PartitionAppender {
     /// - Returns: false if the disk is full. Nothing has changed then.
     func apply(_ batches: CommittedBatches) -> Bool {
         guard batches.write(to: partition) else { return false }
-        for ((header, markerSerial), batch) in zip(batches.headers, batches.inLog) {
-            if let markerSerial {
-                MarkerCommand(serial: markerSerial, batch: batch.bytes).replay(header, on: &partition.image)
+        for ((header, transaction), batch) in zip(batches.headers, batches.inLog) {
+            if let transaction, header.isControl {
+                MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, on: &partition.image)
             } else {
-                producers.replayBatch(header)
+                producers.replayBatch(header, opening: transaction)
             }
             guard let leadership = partition.leadership else { continue }
             if header.isIdempotent { producers.dropPendingState(of: header.producerID, leadership) }
@@ -96,15 +98,15 @@ struct PartitionAppender {
 /// Consecutive committed batches, collected so that the log writes them together.
 struct CommittedBatches {
     private(set) var inLog: [LogBatch] = []
-    /// The parsed header of each batch. A transaction marker also has its ``MarkerCommand/serial``.
-    private(set) var headers: [(header: RecordBatchHeader, markerSerial: UInt64?)] = []
+    /// The parsed header of each batch. A marker and an opening batch also have their transaction's number.
+    private(set) var headers: [(header: RecordBatchHeader, transaction: UInt64?)] = []
 
     var isEmpty: Bool { inLog.isEmpty }
 
-    mutating func append(_ bytes: ByteBuffer, of entry: LogEntry, markerSerial: UInt64? = nil) {
+    mutating func append(_ bytes: ByteBuffer, of entry: LogEntry, transaction: UInt64? = nil) {
         do throws(RecordsError) {
             let header = try RecordBatchHeader(parsing: bytes)
-            headers.append((header, markerSerial))
+            headers.append((header, transaction))
             inLog.append(
                 LogBatch(
                     bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,

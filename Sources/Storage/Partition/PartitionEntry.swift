@@ -6,6 +6,7 @@ import NIOCore
 /// below 2^56. Every other entry is a ``CommandFrame``.
 enum PartitionEntry: Equatable, Sendable {
     case batch(ByteBuffer)
+    case openingBatch(OpeningBatchCommand)
     case marker(MarkerCommand)
     case producers(ProducerCommand)
     case abortIndex(AbortIndexCommand)
@@ -18,6 +19,7 @@ enum PartitionEntry: Equatable, Sendable {
     var batch: ByteBuffer? {
         switch self {
         case .batch(let bytes): bytes
+        case .openingBatch(let opening): opening.batch
         case .marker(let marker): marker.batch
         default: nil
         }
@@ -26,6 +28,7 @@ enum PartitionEntry: Equatable, Sendable {
     var encoded: ByteBuffer {
         switch self {
         case .batch(let bytes): bytes
+        case .openingBatch(let command): command.frame.encoded
         case .marker(let command): command.frame.encoded
         case .producers(let command): command.frame.encoded
         case .abortIndex(let command): command.frame.encoded
@@ -48,6 +51,7 @@ enum PartitionEntry: Equatable, Sendable {
     }
 
     private static func command(in frame: CommandFrame) -> PartitionEntry? {
+        if let command = OpeningBatchCommand(frame) { return .openingBatch(command) }
         if let command = MarkerCommand(frame) { return .marker(command) }
         if let command = ProducerCommand(frame) { return .producers(command) }
         if let command = AbortIndexCommand(frame) { return .abortIndex(command) }

@@ -28,11 +28,11 @@ package struct PartitionImage: Hashable, Sendable {
     // MARK: - Changes that span sections
 
     /// Records a batch of an idempotent producer, and the transaction that it may begin.
-    mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool) {
+    mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool, number: UInt64? = nil) {
         producers.note(batch, producer: producer, epoch: epoch)
-        guard isTransactional, producers.beginTransaction(of: producer, at: batch.firstOffset) else { return }
+        guard isTransactional, producers.beginTransaction(of: producer, at: batch.firstOffset, number: number ?? 0) else { return }
         transactions.begin(at: batch.firstOffset)
-        requireFeatureLevel(FeatureLevel.transactions)
+        requireFeatureLevel(number == nil ? FeatureLevel.transactions : FeatureLevel.namedMarkers)
     }
 
     /// Records a transaction marker.
@@ -56,7 +56,7 @@ package struct PartitionImage: Hashable, Sendable {
 extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
-        FeatureLevel.abortIndex)
+        FeatureLevel.abortIndex, FeatureLevel.namedMarkers)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.

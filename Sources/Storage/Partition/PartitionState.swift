@@ -25,6 +25,10 @@ final class PartitionState {
     var unarchived = UnarchivedTimes()
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
+    /// The terms up to this one may have been used in a history that a restore has discarded.
+    var lostTermMax = Term.zero
+    /// Whether the replica is older than this process, and `FutureLeaderEpochs` has not raised its leader epoch yet.
+    var mayBeRolledBack = false
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Unowned, because the replica owns the partition.
@@ -148,6 +152,7 @@ final class PartitionState {
             return (search, found)
         } done: { [self] search, found in
             log.adopt(search)
+            if case .failure(let error) = found { cold.dropCopy(damagedBy: error) }
             done(found)
         }
     }

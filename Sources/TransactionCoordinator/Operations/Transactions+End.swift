@@ -11,6 +11,7 @@ extension Transactions {
         _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerAnswer>,
         _ decision: inout TransactionDecision
     ) {
+        recoveryFence.fenceIfRestored(&decision)
         let known: TransactionImage
         let current = image.transactions[name]
         // The client is retrying because the response was lost.

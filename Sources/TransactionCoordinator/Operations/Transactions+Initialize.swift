@@ -14,6 +14,7 @@ extension Transactions {
         _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
         reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
     ) {
+        recoveryFence.fenceIfRestored(&decision)
         guard !name.isEmpty else { return decision.answer(reply, .failure(.invalidRequest)) }
         guard timeoutMilliseconds > 0, timeoutMilliseconds <= settings.timeoutMillisecondsMax else {
             return decision.answer(reply, .failure(.invalidTransactionTimeout))

@@ -20,6 +20,7 @@ extension Transactions {
         _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
     ) {
+        recoveryFence.fenceIfRestored(&decision)
         let known: TransactionImage
         switch find(name, producer) {
         case .failure(let error): return decision.answer(reply, .failure(error))
@@ -50,6 +51,7 @@ extension Transactions {
         _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
         _ decision: inout TransactionDecision
     ) {
+        recoveryFence.fenceIfRestored(&decision)
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // The caller is about to write, so a transaction in doubt has certainly begun.
             if next[name] != nil, mutant != .transactionStaysInDoubt { begin(name, known, at: decision) }

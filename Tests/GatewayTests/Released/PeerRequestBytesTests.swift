@@ -74,6 +74,22 @@ import TransactionCoordinator
         try expectResponse(of: PendingParticipantsCall.self, nil, "8d00")
     }
 
+    @Test func requestsAfterARecovery() throws {
+        let call = AbortTransactionsCall(shard: RaftGroupID(2048), participants: [RaftGroupID(4096)])
+        try expectRequest(call, "92", "0000000000000800", "00000001", "0000000000001000")
+        try expectResponse(of: AbortTransactionsCall.self, true, "9201")
+        try expectRequest(FutureEpochReport(group: RaftGroupID(4096), epoch: 258), "93", "0000000000001000", "00000102")
+    }
+
+    @Test func checksumsOfReplicas() throws {
+        let offsets = "0000000000000001" + "0000000000000002"
+        let call = RepairCall(group: RaftGroupID(4096), request: .checksums(1..<2, isDisputed: true))
+        try expectRequest(call, "97", "0000000000001000", "02", offsets, "01")
+        let batch = BatchChecksum(offsets: 1..<2, leaderEpoch: 3, producerID: 4, isTransactional: false, crc: 5)
+        let bytes = ["00000001", offsets, "00000003", "0000000000000004", "00", "0100000005", "0000000000000006"].joined()
+        try expectResponse(of: RepairCall.self, .checksums([batch], end: 6), "9704", bytes)
+    }
+
     @Test func whoLeavesAGroup() throws {
         let message = LeaveGroupRequest.with {
             $0.groupId = "g"

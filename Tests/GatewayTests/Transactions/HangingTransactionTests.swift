@@ -9,6 +9,7 @@ import NIOCore
 import Node
 import Raft
 import Replication
+import Simulator
 import Storage
 import Testing
 
@@ -176,6 +177,51 @@ import Testing
         try waitForAbort()
         #expect(try write() == ErrorCode.none && commitOffset() == ErrorCode.none && commit() == .none)
         try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1"] && stableOffset() == 1 }
+    }
+
+    private func restart(checkpoints: Bool = true, isRestored: Bool = false) throws {
+        let time = try #require(cluster.members[1]).environment.clock.wallTime
+        for id in [1, 2, 3] as [Int32] { try cluster.stop(id, checkpoints: checkpoints) }
+        if isRestored { for disk in cluster.disks.values { try RestoreNotice.write(at: time, to: disk) } }
+        for id in [1, 2, 3] as [Int32] { try cluster.start(id) }
+        try cluster.run(until: "node 1 leads the partition and the coordinators") {
+            guard let member = cluster.members[1], member.node.isReady else { return false }
+            return ([group, RaftGroupID(1)] + transactionShards).allSatisfy { led in member.cores.contains { $0.replication.isLed(led) } }
+        }
+    }
+
+    /// The participants have lost the abort marker, and all that the next transaction wrote.
+    @Test(arguments: [false, true])
+    func theCommitOfTheNextTransactionDoesNotCommitOneWhoseMarkersAreLost(fromCheckpoint: Bool) throws {
+        try begin()
+        try restart(checkpoints: fromCheckpoint)
+        loseMarkers()
+        logInCoordinators(.joined([RaftGroupID(1), group]))
+        try #require(try partition(on: 1)?.lastStableOffset == 0 && commit() == .none)
+        try waitForAbort()
+    }
+
+    @Test func aNewLeaderKeepsTheNextTransactionOutOfOneWhoseMarkersAreLost() throws {
+        try begin()
+        try restart()
+        loseMarkers()
+        #expect(try write(sequence: 1) != ErrorCode.none && partition(on: 1)?.highWatermark == 1)
+        try waitForAbort()
+        #expect(try write(sequence: 1) == ErrorCode.none && commit() == .none)
+        try cluster.run(until: "the marker is written") { partition(on: 1)?.lastStableOffset == 4 }
+        #expect(try committed(on: 1) == ["debit=1"])
+    }
+
+    @Test func aRestoreFencesTheProducersFromBeforeItAndNoLaterOnes() throws {
+        try begin()
+        let old = producer.id
+        try restart(isRestored: true)
+        try waitForAbort()
+        #expect(try commit() == .producerFenced)
+        try begin()
+        try restart()
+        #expect(try producer.id != old && write(sequence: 1) == ErrorCode.none && commit() == .none)
+        try cluster.run(until: "the markers are written") { try committed(on: 1) == ["debit=1", "debit=1"] && stableOffset() == 1 }
     }
 
     @Test func aRecoveryFencesTheProducerAlsoIfTheSurvivorRestartsAtOnce() throws {

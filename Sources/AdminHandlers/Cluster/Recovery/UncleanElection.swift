@@ -136,6 +136,8 @@ final class UncleanElection {
             case .refound(let node, let term): shared.peerClient.notify(node, of: RefoundGroup(group: group, after: term))
             }
         }
+        let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
+        InterruptedTransactions(runtime: runtime, shared: shared).abort(in: recovered, image)
         finish(waits)
     }
 

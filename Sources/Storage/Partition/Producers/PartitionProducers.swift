@@ -20,8 +20,8 @@ package final class PartitionProducers {
     func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
 
     /// The transactions that are open in the committed log, in no order.
-    package var openTransactions: [(producerID: Int64, epoch: Int16, offsets: ClosedRange<Int64>)] {
-        partition.image.producers.byID.compactMap { id, state in state.openOffsets.map { (id, state.epoch, $0) } }
+    package var openTransactions: [(producerID: Int64, epoch: Int16, number: UInt64, offsets: ClosedRange<Int64>)] {
+        partition.image.producers.byID.compactMap { id, state in state.openOffsets.map { (id, state.epoch, state.transactionNumber, $0) } }
     }
 
     /// The offsets of a producer's open transaction, counting batches and markers in flight; nil if it has none.
@@ -63,7 +63,7 @@ package final class PartitionProducers {
         } else if batch.producerID >= 0, awaitsEarlierBatch(than: batch, leadership) {
             throw .earlierBatchAwaited
         }
-        try validateTransaction(of: batch, known)
+        try validateTransaction(of: batch, known, leadership)
         return .append
     }
 
@@ -90,7 +90,8 @@ package final class PartitionProducers {
     }
 
     /// The coordinator must know of a transaction's first batch. Otherwise the transaction would never end.
-    private func validateTransaction(of batch: AppendBatch, _ known: ProducerState?) throws(StorageError) {
+    private func validateTransaction(of batch: AppendBatch, _ known: ProducerState?, _ leadership: PartitionLeadership) throws(StorageError)
+    {
         let mutant = partition.mutant
         let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
         guard batch.isTransactional else {
@@ -98,14 +99,32 @@ package final class PartitionProducers {
             if known?.transactionStart != nil, isOpen || mutant != .plainBatchInsideTransaction { throw .invalidTransactionState }
             return
         }
-        guard !isOpen else { return }
+        if isOpen, let known { return try validateContinuation(by: batch, known, leadership) }
         guard let transaction = batch.transaction else { throw .transactionUnknown }
         // A delayed batch must not reopen a transaction that has ended.
         guard transaction > known?.outcomes ?? 0 || mutant == .lateTransactionalBatchTaken else { throw .invalidTransactionState }
         guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
     }
 
+    /// A leader verifies a transaction that it has inherited once more. An unclean election may have lost the marker, and the epoch does
+    /// not tell the producer's next transaction from the open one.
+    private func validateContinuation(by batch: AppendBatch, _ known: ProducerState, _ leadership: PartitionLeadership) throws(StorageError)
+    {
+        guard known.transactionNumber > 0, known.newestOffset < leadership.inheritedEnd else { return }
+        guard let transaction = batch.transaction else { throw .transactionUnknown }
+        if transaction < known.transactionNumber { throw .invalidTransactionState }
+        if transaction > known.transactionNumber { throw .outcomeAwaited }
+    }
+
     // MARK: - Tracking batches
+
+    /// The number to log with a valid batch; nil unless the batch is the first of its transaction here.
+    func transactionOpened(by batch: AppendBatch) -> UInt64? {
+        guard batch.isTransactional, let number = batch.transaction, partition.replica.featureLevel >= FeatureLevel.namedMarkers,
+            pendingState(of: batch.producerID)?.transactionStart == nil
+        else { return nil }
+        return number
+    }
 
     func noteRejected(_ batch: AppendBatch) {
         guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else {
@@ -115,7 +134,7 @@ package final class PartitionProducers {
             producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence, at: partition.environment.clock.now)
     }
 
-    func noteProposed(_ batch: AppendBatch, at baseOffset: Int64, _ leadership: PartitionLeadership) {
+    func noteProposed(_ batch: AppendBatch, at baseOffset: Int64, opening number: UInt64?, _ leadership: PartitionLeadership) {
         guard batch.producerID >= 0 else { return }
         let known = pendingState(of: batch.producerID)
         if known == nil { refusedBeginnings.forget(producer: batch.producerID) }
@@ -125,16 +144,18 @@ package final class PartitionProducers {
                 firstSequence: batch.baseSequence, lastSequence: batch.lastSequence, firstOffset: baseOffset,
                 lastOffset: baseOffset + Int64(batch.recordCount) - 1, timestamp: batch.maxTimestamp), epoch: batch.producerEpoch)
         if batch.isTransactional { state.transactionStart = state.transactionStart ?? baseOffset }
+        if let number { state.transactionNumber = number }
         leadership.producers[batch.producerID] = state
     }
 
     /// Records a committed batch in the image.
-    func replayBatch(_ header: RecordBatchHeader) {
+    func replayBatch(_ header: RecordBatchHeader, opening number: UInt64?) {
         guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
         partition.batchesOfFormerLeaders.willApply(
             header, to: partition.image.producers[header.producerID], at: partition.environment.clock.now)
         partition.image.note(
-            ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional)
+            ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional,
+            number: number)
     }
 
     /// Drops a producer's pending state if it has nothing in flight any more. Only the newest batch is compared, because the committed

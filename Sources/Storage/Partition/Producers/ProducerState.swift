@@ -30,6 +30,8 @@ package struct ProducerState: Hashable, Sendable {
     package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction in this partition; nil if it has none.
     package var transactionStart: Int64?
+    /// The number of the open transaction; 0 if there is none, or if it began without an `OpeningBatchCommand`.
+    package var transactionNumber: UInt64 = 0
     /// The serial number of the producer's newest transaction that has a marker here. It identifies a resent marker.
     package var outcomes: UInt64 = 0
     /// The offset of the producer's newest transaction marker; -1 if there is none.
@@ -91,7 +93,7 @@ package struct ProducerState: Hashable, Sendable {
             epoch = end
             batches = []
         }
-        transactionStart = nil
+        (transactionStart, transactionNumber) = (nil, 0)
         outcomes = max(outcomes, serial)
         markerOffset = offset
         lastTimestamp = max(lastTimestamp, timestamp)

@@ -49,9 +49,10 @@ package struct ProducerTable: Hashable, Sendable {
     }
 
     /// - Returns: false if the producer already has an open transaction.
-    mutating func beginTransaction(of producer: Int64, at offset: Int64) -> Bool {
+    mutating func beginTransaction(of producer: Int64, at offset: Int64, number: UInt64) -> Bool {
         guard byID[producer]?.transactionStart == nil else { return false }
         byID[producer]?.transactionStart = offset
+        byID[producer]?.transactionNumber = number
         return true
     }
 
@@ -87,6 +88,7 @@ extension ProducerTable {
             if level >= FeatureLevel.transactions {
                 buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset)
             }
+            if level >= FeatureLevel.namedMarkers, state.transactionStart != nil { buffer.writeInteger(state.transactionNumber) }
         }
     }
 
@@ -119,6 +121,10 @@ extension ProducerTable {
         if level >= FeatureLevel.transactions {
             guard let (start, outcomes, marker) = bytes.readMultipleIntegers(as: (Int64, UInt64, Int64).self) else { return nil }
             (state.transactionStart, state.outcomes, state.markerOffset) = (start < 0 ? nil : start, outcomes, marker)
+        }
+        if level >= FeatureLevel.namedMarkers, state.transactionStart != nil {
+            guard let number = bytes.readInteger(as: UInt64.self) else { return nil }
+            state.transactionNumber = number
         }
         return state
     }

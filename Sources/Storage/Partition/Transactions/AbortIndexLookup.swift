@@ -46,7 +46,12 @@ final class AbortIndexLookup {
 
     /// The index of a downloaded object.
     func find(in copy: ColdSegment, done: @escaping (Lookup) -> Void) {
-        offCore(for: partition.directory, { () throws(RecordLogError) in try copy.abortIndex() }, done: done)
+        offCore(for: partition.directory) { () throws(RecordLogError) in
+            try copy.abortIndex()
+        } done: { [cold = partition.cold] result in
+            if case .failure(let error) = result { cold.dropCopy(damagedBy: error) }
+            done(result)
+        }
     }
 
     /// The aborted transactions with local records in a range, as far as they are known now.

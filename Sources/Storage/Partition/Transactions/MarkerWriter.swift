@@ -67,6 +67,7 @@ struct MarkerWriter {
 
     /// See ``StorageEngine/endTransaction(_:in:done:)``.
     func endTransaction(_ end: TransactionEnd, done: @escaping Completion) {
+        var end = end
         do throws(StorageError) {
             let leadership = try partition.requireLeadership()
             let known = producers.pendingState(of: end.producerID)
@@ -80,6 +81,15 @@ struct MarkerWriter {
                     return respondWithoutMarker(done)
                 }
                 if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
+                if end.commits, end.serial > 0, known.transactionNumber > 0, known.transactionNumber != end.serial,
+                    partition.mutant != .markerWrittenTwice
+                {
+                    guard known.transactionNumber < end.serial else { return respondWithoutMarker(done) }
+                    // An unclean election has lost the marker of the open transaction, and all records of the one that commits.
+                    end.commits = false
+                    partition.environment.log(
+                        .warning, "\(partition.name): aborted a hanging transaction of producer \(end.producerID), whose marker was lost")
+                }
             }
             try proposeMarker(for: end, known, leadership, done)
         } catch {

@@ -18,15 +18,22 @@ struct RecoverGroups: AsyncParsableCommand {
 
             --bootstrap may name any node. A node that has lost its data directs the command to the node with the most complete copy.
 
+            After you restore a single node, or every node from its own snapshot, run the command with --restored for each data \
+            directory before you start any node. The nodes then fence the transactional producers and raise the leader epochs.
+
             EXAMPLES
               martlet cluster recover                 # shows which partitions have no leader
               martlet cluster recover --execute
               martlet cluster recover --execute --topic orders:3 --output json
+              martlet cluster recover --execute --restored /var/lib/martlet
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
     @Option(help: ArgumentHelp("Only TOPIC or TOPIC:PARTITION,...; may be repeated.", valueName: "topic")) var topic: [TopicSelection] = []
+
+    @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup.", valueName: "directory"))
+    var restored: String?
 
     @Flag(help: "Apply the changes.") var execute = false
 
@@ -44,7 +51,12 @@ struct RecoverGroups: AsyncParsableCommand {
     private static let transactions = "__transaction_state"
     private static let coordinators = ["__consumer_offsets", transactions]
 
+    func validate() throws {
+        if restored != nil, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
+    }
+
     func run() async throws {
+        if let restored { return try markRestored(restored) }
         let options = try await cluster.settledClient()
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
@@ -77,11 +89,23 @@ struct RecoverGroups: AsyncParsableCommand {
         if places.contains(where: { $0.isRecovered && $0.name.hasPrefix(Self.transactions) }) {
             Console.note("restart all transactional producers: from feature level 10 on, they are fenced and their transactions aborted")
         } else if places.contains(where: \.isRecovered) {
-            Console.note("transactional producers that were running may commit incomplete transactions: stop all, then start them again")
+            Console.note(
+                "restart the transactional producers: from feature level 11 on, their transactions in these partitions are aborted")
         } else if !places.isEmpty {
             Console.note("stop all transactional producers before you recover: their open transactions may have lost records")
         }
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
+    }
+
+    private func markRestored(_ path: String) throws {
+        let directory = try RestoredDirectory(path)
+        guard execute else { throw CommandRefusal("nothing was changed: --execute marks \(path) as restored") }
+        try directory.writeNotice()
+        switch output {
+        case .json: try Console.json([Place(name: path, isRecovered: true)])
+        case .table: Console.line("\(path): marked as restored")
+        }
+        Console.note("when all data directories are marked, start the nodes, and then restart all transactional producers")
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {

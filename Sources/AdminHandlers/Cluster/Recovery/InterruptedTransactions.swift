@@ -1,0 +1,48 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import PeerCalls
+import Replication
+
+/// Has the transaction coordinators abort the open transactions whose records or offsets an unclean election may lose.
+struct InterruptedTransactions {
+    let runtime: CoreRuntime
+    let shared: GatewayShared
+
+    private static let retry: Duration = .milliseconds(250)
+    private static let timeout: Duration = .seconds(2)
+    /// A shard that has no leader for longer has usually lost its majority too. Its own recovery then fences all its producers.
+    private static let patience: Duration = .seconds(30)
+
+    /// - Parameter recovered: the Raft groups of the election.
+    func abort(in recovered: [RaftGroupID], _ image: MetadataImage) {
+        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return }
+        let participants = recovered.filter { $0 != .metadata && !shards.contains($0) }
+        if !participants.isEmpty { ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience) }
+    }
+
+    /// Asks one shard after the other, because the list of participants may be long. It then starts over with those that have failed.
+    private func ask(_ shards: ArraySlice<RaftGroupID>, about participants: [RaftGroupID], failed: [RaftGroupID], until deadline: Instant) {
+        guard let shard = shards.first else { return askAgain(failed, about: participants, until: deadline) }
+        let proceed = { (isDone: Bool) in
+            ask(shards.dropFirst(), about: participants, failed: isDone ? failed : failed + [shard], until: deadline)
+        }
+        guard let leader = shared.leaders.leader(of: shard)?.node else { return proceed(false) }
+        runtime.ask(for: Self.timeout) {
+            shared.peerClient.send(AbortTransactionsCall(shard: shard, participants: participants), to: leader, done: $0)
+        } done: {
+            proceed(($0 ?? nil) ?? false)
+        }
+    }
+
+    private func askAgain(_ shards: [RaftGroupID], about participants: [RaftGroupID], until deadline: Instant) {
+        guard !shards.isEmpty else { return }
+        guard runtime.now < deadline else {
+            return runtime.environment.log(
+                .warning,
+                "\(shards.count) transaction coordinator shards did not respond after an unclean election, so their open transactions may "
+                    + "commit without the lost records: restart the transactional producers")
+        }
+        _ = runtime.setTimer(at: runtime.now + Self.retry) { ask(shards[...], about: participants, failed: [], until: deadline) }
+    }
+}

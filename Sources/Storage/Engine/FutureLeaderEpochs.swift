@@ -1,0 +1,58 @@
+package import Environment
+package import Raft
+import Replication
+
+/// Raises a partition's leader epoch when clients insist on one that it has never had. There is one instance per core.
+///
+/// That happens after a restore that nobody has declared. The Java client ignores metadata with a lower epoch than it has seen, and would
+/// retry for ever. A client may also lie, so it cannot choose the new epoch, and causes at most one election per replica and node start.
+package final class FutureLeaderEpochs {
+    /// Passes a claim to the partition's leader on another node.
+    package var forward: (_ epoch: Int32, RaftGroupID, _ leader: NodeID) -> Void = { _, _, _ in }
+    private var claims: [RaftGroupID: (term: Term, since: Instant)] = [:]
+
+    /// A replica that has only missed an election learns of it within this time.
+    private static let patience: Duration = .seconds(2)
+
+    /// Examines the current leader epoch in a client's request.
+    func note(_ epoch: Int32?, in partition: Partition) {
+        let state = partition.state
+        guard let epoch, epoch > state.leadership?.epoch ?? state.replica.term.leaderEpoch, let leader = state.leader else { return }
+        let (term, now) = (state.replica.term, state.environment.clock.now)
+        guard let claim = claims[state.group], claim.term == term else {
+            claims[state.group] = (term, now)
+            return
+        }
+        guard now - claim.since >= Self.patience else { return }
+        claims[state.group] = nil
+        if leader == state.replica.node {
+            raise(above: epoch, in: partition)
+        } else if state.replica.featureLevel >= FeatureLevel.namedMarkers {
+            forward(epoch, state.group, leader)
+        }
+    }
+
+    /// Has no effect unless this replica leads in a lower epoch, and the claimed one can have existed.
+    package func raise(above epoch: Int32, in partition: Partition) {
+        let state = partition.state
+        let floor = Term(exceedingThoseBefore: state.environment.clock.wallTime)
+        guard state.mayBeRolledBack, let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else { return }
+        // A leader that was replaced without noticing must not depose its successor.
+        state.replica.confirmLeadership { isConfirmed in
+            guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: floor) else { return }
+            state.mayBeRolledBack = false
+            state.environment.log(
+                .warning,
+                "\(state.name): a client knows leader epoch \(epoch), but the partition has only reached \(leadership.epoch), so the epoch "
+                    + "is raised. If the cluster was restored from a backup, its transactional producers are not fenced: stop all nodes, "
+                    + "and run `martlet cluster recover --execute --restored DATA_DIR` on each")
+        }
+    }
+
+    func forget(_ group: RaftGroupID) { claims[group] = nil }
+}
+
+extension Term {
+    /// Minutes since the Unix epoch. Raft groups elect less than once a minute on average, so this exceeds the terms that a lost disk had.
+    package init(exceedingThoseBefore time: WallTime) { self.init(UInt64(max(0, time.milliseconds / 60_000))) }
+}
