@@ -90,6 +90,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     /// A file of a partition was damaged on a running node.
     case fileDamaged
     case segmentRepaired
+    /// A read of a file failed with an input/output error.
+    case readFailed
     case memberLeft
     /// LeaveGroup reached a node that is not, or no longer, the coordinator, and that node forwarded it.
     case memberLeftThroughAnother

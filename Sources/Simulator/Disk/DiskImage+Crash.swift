@@ -17,6 +17,7 @@ extension DiskImage {
         var next = DiskImage(faults: faults, random: random.fork())
         next.nextNode = nextNode
         next.nextMove = nextMove
+        next.badSectors = badSectors
         var waiting = [0]
         while let node = waiting.popLast() {
             let names = directories[node]?.durable ?? [:]

@@ -21,6 +21,7 @@ struct DiskImage: Sendable {
     var refused: Set<String> = []
     /// The bits that ``SimulatedDisk/damage(_:at:xor:)`` has flipped, oldest first.
     var flips: [(node: Int, position: Int, mask: UInt8)] = []
+    var badSectors = BadSectors()
     /// Set after a power loss or a kill. All calls on this incarnation then fail.
     var dead = false
 

@@ -106,6 +106,14 @@ package final class SimulatedDisk: Disk {
         }
     }
 
+    /// Makes the reads of some bytes fail with an input/output error, until they are overwritten.
+    /// - Parameter failures: for a flaky sector, which of the next eight reads fail, lowest bit first.
+    package func failReads(of bytes: Range<Int64>, in path: String, failures: UInt8? = nil) {
+        image.withLock { image in
+            if let node = image.node(at: path) { image.badSectors.add(bytes, of: node, failures: failures) }
+        }
+    }
+
     /// Whether the power has failed (see ``stop(afterChanges:)``) or the next incarnation was created.
     package var isDead: Bool { image.withLock { $0.dead } }
 

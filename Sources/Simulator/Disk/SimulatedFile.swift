@@ -37,6 +37,9 @@ final class SimulatedFile: DiskFile {
     func read(at offset: Int64, into target: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
         try disk.image.withLock { image throws(DiskError) in
             let count = try image.read(node, path, at: offset, into: target)
+            if flipsShown == nil, image.badSectors.failsRead(of: offset..<offset + Int64(count), in: node) {
+                throw image.failure("read", path)
+            }
             for flip in image.flips.dropFirst(flipsShown ?? .max) where flip.node == node {
                 let index = flip.position - Int(offset)
                 if (0..<count).contains(index) { target[index] ^= flip.mask }
@@ -47,12 +50,18 @@ final class SimulatedFile: DiskFile {
 
     func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         try requireWritable("write")
-        try disk.image.withLock { image throws(DiskError) in try image.write(node, path, at: offset, pieces) }
+        try disk.image.withLock { image throws(DiskError) in
+            try image.write(node, path, at: offset, pieces)
+            image.badSectors.replace(offset..<pieces.reduce(offset) { $0 + Int64($1.count) }, in: node)
+        }
     }
 
     func truncate(to size: Int64) throws(DiskError) {
         try requireWritable("truncate")
-        try disk.image.withLock { image throws(DiskError) in try image.truncate(node, path, to: size) }
+        try disk.image.withLock { image throws(DiskError) in
+            try image.truncate(node, path, to: size)
+            image.badSectors.replace(size..<Int64.max, in: node)
+        }
     }
 
     func sync() throws(DiskError) {

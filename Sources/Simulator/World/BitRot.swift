@@ -10,11 +10,13 @@ import Storage
 struct BitRot {
     private var random: SeededRandom
     private let victim: Int
+    private var readErrors: ReadErrors
 
     /// Uses a separate random stream.
     init(seed: UInt64, nodes: Int) {
         random = SeededRandom(seed: seed ^ 0x42_4954_524F_54)
         victim = Int.random(in: 0..<nodes, using: &random)
+        readErrors = ReadErrors(seed: seed)
     }
 
     static func adjust(_ profile: inout Profile) {
@@ -25,6 +27,7 @@ struct BitRot {
 
     /// Called at each audit.
     mutating func strike(in world: SimulatedWorld) {
+        readErrors.strike(world.nodes[victim], in: world)
         guard !world.isCalm, random.chance(0.15), let alive = world.nodes[victim].alive, !world.nodes[victim].disk.isDead,
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
             partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
@@ -78,6 +81,7 @@ struct BitRot {
 
     /// Runs until the scrubber has found all damage, and all of it is repaired.
     func awaitRepairs(in world: SimulatedWorld) throws(SimulationFailure) {
+        ReadErrors.calm(world.nodes[victim], in: world)
         let end = world.queue.now + 120_000_000_000
         // The current pass may have checked a file before it was damaged.
         let passes = scrubPasses(in: world) + 2

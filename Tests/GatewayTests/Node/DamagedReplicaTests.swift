@@ -74,6 +74,14 @@ private final class DamagedPartition: PartitionScript {
         #expect(isServed == (mutant != nil))
     }
 
+    @Test func aSegmentWithABadSectorIsRepaired() throws {
+        let script = try DamagedPartition(on: [1, 2, 3])
+        try script.disk(of: 1).failReads(of: 0..<10, in: script.files(".log", on: 1)[1])
+        #expect(throws: StorageError.self) { try script.read(1, on: 1).get() }
+        try script.awaitRepair(on: 1)
+        #expect(try script.committed(on: 1) == DamagedPartition.all)
+    }
+
     @Test func aDamagedLeaderHandsOverRepairsItselfAndLeadsAgain() throws {
         let script = try DamagedPartition(on: [1, 2, 3])
         try script.flipRecord(1, on: 1)
