@@ -8,17 +8,20 @@ import Replication
 struct InterruptedTransactions {
     let runtime: CoreRuntime
     let shared: GatewayShared
+    /// Called when no further request is sent, so that the transactions which begin afterwards are left alone.
+    let done: () -> Void
 
     private static let retry: Duration = .milliseconds(250)
     private static let timeout: Duration = .seconds(2)
     /// A shard that has no leader for longer has usually lost its majority too. Its own recovery then fences all its producers.
-    private static let patience: Duration = .seconds(30)
+    private static let patience: Duration = .seconds(5)
 
     /// - Parameter recovered: the Raft groups of the election.
     func abort(in recovered: [RaftGroupID], _ image: MetadataImage) {
-        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return }
+        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return done() }
         let participants = recovered.filter { $0 != .metadata && !shards.contains($0) }
-        if !participants.isEmpty { ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience) }
+        guard !participants.isEmpty else { return done() }
+        ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience)
     }
 
     /// Asks one shard after the other, because the list of participants may be long. It then starts over with those that have failed.
@@ -36,12 +39,13 @@ struct InterruptedTransactions {
     }
 
     private func askAgain(_ shards: [RaftGroupID], about participants: [RaftGroupID], until deadline: Instant) {
-        guard !shards.isEmpty else { return }
+        guard !shards.isEmpty else { return done() }
         guard runtime.now < deadline else {
-            return runtime.environment.log(
+            runtime.environment.log(
                 .warning,
                 "\(shards.count) transaction coordinator shards did not respond after an unclean election, so their open transactions may "
                     + "commit without the lost records: restart the transactional producers")
+            return done()
         }
         _ = runtime.setTimer(at: runtime.now + Self.retry) { ask(shards[...], about: participants, failed: [], until: deadline) }
     }

@@ -137,8 +137,8 @@ final class UncleanElection {
             }
         }
         let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
-        InterruptedTransactions(runtime: runtime, shared: shared).abort(in: recovered, image)
-        finish(waits)
+        let started = Set(orphans.compactMap(\.group))
+        InterruptedTransactions(runtime: runtime, shared: shared) { [self] in finish(waits, before: started) }.abort(in: recovered, image)
     }
 
     private func startAgainLater() {

@@ -49,7 +49,8 @@ struct RecoverGroups: AsyncParsableCommand {
     /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
     private static let metadata = "__cluster_metadata"
     private static let transactions = "__transaction_state"
-    private static let coordinators = ["__consumer_offsets", transactions]
+    /// The transaction coordinators come first, because the later elections have them abort transactions.
+    private static let coordinators = [transactions, "__consumer_offsets"]
 
     func validate() throws {
         if restored != nil, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
