@@ -38,6 +38,11 @@ extension ObjectStore {
         return content.getSlice(at: content.readerIndex + range.lowerBound, length: range.count) ?? ByteBuffer()
     }
 
+    /// Creates a small object that any cluster may write, to find out whether the store accepts uploads.
+    package func createReadme() throws(ObjectStoreError) {
+        try create("README.txt", ByteBuffer(string: "An archive of Martlet: martlet archive list shows what it holds.\n"))
+    }
+
     /// All names with this prefix, in byte order.
     public func names(_ prefix: String) throws(ObjectStoreError) -> [String] {
         var names: [String] = []

@@ -157,7 +157,7 @@ private struct CredentialLoader: Sendable {
 
     private func send(_ request: StoreRequest) throws(ObjectStoreError) -> ByteBuffer {
         var request = request
-        request.timeout = .seconds(5)
+        request.stallMax = .seconds(5)
         let response: StoreResponse
         do throws(ObjectStoreError) { response = try transport.send(request) } catch {
             guard case .unavailable(let cause) = error else { throw error }

@@ -18,11 +18,13 @@ package enum CredentialSource: Hashable, Sendable {
     private static let containerHosts = ["169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"]
 
     /// - Parameter variables: the environment variables that are not empty.
-    package static func webIdentity(_ variables: [String: String], for address: StoreAddress) throws(StoreAddress.Problem) -> Self {
+    package static func webIdentity(_ variables: [String: String], for address: StoreAddress, profile: StoreProfile? = nil)
+        throws(StoreAddress.Problem) -> Self
+    {
         guard let role = variables["AWS_ROLE_ARN"], let tokenFile = variables["AWS_WEB_IDENTITY_TOKEN_FILE"] else {
             throw StoreAddress.Problem(description: "it needs AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE")
         }
-        let named = variables["AWS_ENDPOINT_URL_STS"] ?? variables["AWS_ENDPOINT_URL"]
+        let named = variables["AWS_ENDPOINT_URL_STS"] ?? variables["AWS_ENDPOINT_URL"] ?? profile?.endpoint(of: "sts")
         let endpoint = try base(named ?? "https://sts.\(address.region).\(StoreAddress.domain(of: address.region))")
         return .webIdentity(endpoint: endpoint, role: role, session: variables["AWS_ROLE_SESSION_NAME"] ?? "martlet", tokenFile: tokenFile)
     }

@@ -55,9 +55,7 @@ package final class S3Store: ObjectStore {
     package func probe() throws(ObjectStoreError) -> Bool {
         _ = try list("topics/", after: nil)
         do throws(ObjectStoreError) {
-            for _ in 0..<2 {
-                try create("README.txt", ByteBuffer(string: "An archive of Martlet: martlet archive list shows what it holds.\n"))
-            }
+            for _ in 0..<2 { try createReadme() }
             return false
         } catch {
             guard error == .exists else { throw error }

@@ -5,6 +5,13 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         package let description: String
     }
 
+    /// Whether the bucket is part of the host name (virtual-hosted) or of the path.
+    package enum Style: String, Sendable {
+        /// Virtual-hosted for Amazon S3, and path-style for any other endpoint.
+        case auto
+        case virtual, path
+    }
+
     package let bucket: String
     /// The prefix of all object names. Empty, or ends with a slash.
     package let prefix: String
@@ -18,7 +25,7 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
     /// - Parameters:
     ///   - place: `s3://BUCKET/PREFIX`.
     ///   - endpoint: `http://HOST:PORT`; nil: Amazon's own.
-    package init(_ place: String, endpoint: String?, region: String?) throws(Problem) {
+    package init(_ place: String, endpoint: String?, region: String?, style: Style = .auto) throws(Problem) {
         guard place.hasPrefix("s3://") else { throw Problem(description: "it does not begin with s3://") }
         let parts = place.dropFirst(5).split(separator: "/", omittingEmptySubsequences: true)
         guard let bucket = parts.first.map(String.init), parts.allSatisfy({ $0.utf8.allSatisfy(Self.isPlain) }), !parts.contains("..")
@@ -34,7 +41,7 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         guard let endpoint, !endpoint.isEmpty else {
             isSecure = true
             // Amazon's wildcard certificate does not cover bucket names with a dot.
-            let isHost = !bucket.contains(".")
+            let isHost = style != .path && !bucket.contains(".")
             host = (isHost ? "\(bucket)." : "") + "s3.\(self.region).\(Self.domain(of: self.region))"
             path = isHost ? "/" : "/\(bucket)/"
             return
@@ -48,8 +55,12 @@ package struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         guard let host = rest.first, rest.count == 1, !host.contains("@") else {
             throw Problem(description: "the endpoint \(endpoint) is not of the form https://HOST:PORT")
         }
-        self.host = String(host)
-        path = "/\(bucket)/"
+        // As in AWS's SDKs, the path is used where no host name can be formed, or where no certificate would cover it.
+        let isAddress = host.hasPrefix("[") || host.allSatisfy { $0.isNumber || $0 == "." || $0 == ":" }
+        let isLabel = bucket.allSatisfy { $0.isLowercase || $0.isNumber || $0 == "-" || $0 == "." && scheme == "http://" }
+        let isHost = style == .virtual && !isAddress && isLabel
+        self.host = isHost ? "\(bucket).\(host)" : String(host)
+        path = isHost ? "/" : "/\(bucket)/"
     }
 
     /// The domain of Amazon's services in a region.

@@ -17,23 +17,43 @@ package struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, Cu
 /// A profile from `~/.aws/credentials` or `~/.aws/config`.
 package struct StoreProfile: Sendable {
     private let values: [String: String]
+    private let services: [String: String]
 
     /// - Parameters:
     ///   - text: the file's contents.
     ///   - name: the profile to read. Others are ignored.
     package init(_ text: String, profile name: String) {
+        values = Self.read([name, "profile \(name)"], in: text)
+        services = values["services"].map { Self.read(["services \($0)"], in: text) } ?? [:]
+    }
+
+    /// A key that is indented below `PARENT =` is returned as `PARENT.KEY`.
+    private static func read(_ sections: [String], in text: String) -> [String: String] {
         var values: [String: String] = [:]
-        var isOurs = false
-        for line in text.split(whereSeparator: \.isNewline) {
-            let line = Self.trimmed(line)
+        var isWanted = false
+        var parent: (key: String, indent: Int)?
+        for whole in text.split(whereSeparator: \.isNewline) {
+            let (line, indent) = (trimmed(whole), whole.prefix(while: \.isWhitespace).count)
             if line.hasPrefix("[") {
-                let section = Self.trimmed(line.dropFirst().prefix { $0 != "]" })
-                isOurs = section == name || section == "profile \(name)"
-            } else if isOurs, !line.hasPrefix("#"), !line.hasPrefix(";"), let sign = line.firstIndex(of: "=") {
-                values[Self.trimmed(line[..<sign]).lowercased()] = Self.trimmed(line[line.index(after: sign)...])
+                let words = line.dropFirst().prefix { $0 != "]" }.split { $0.isWhitespace || $0 == "\"" }
+                (isWanted, parent) = (sections.contains(words.joined(separator: " ")), nil)
+            } else if isWanted, !line.hasPrefix("#"), !line.hasPrefix(";"), let sign = line.firstIndex(of: "=") {
+                let (key, value) = (trimmed(line[..<sign]).lowercased(), trimmed(line[line.index(after: sign)...]))
+                if let parent, indent > parent.indent {
+                    values["\(parent.key).\(key)"] = value
+                } else {
+                    values[key] = value
+                    parent = value.isEmpty ? (key, indent) : nil
+                }
             }
         }
-        self.values = values
+        return values
+    }
+
+    /// The endpoint of a service such as `s3`: from the profile's `services` section, or else from the profile itself.
+    package func endpoint(of service: String) -> String? {
+        let key = "\(service).endpoint_url"
+        return services[key].flatMap { $0.isEmpty ? nil : $0 } ?? self[key] ?? self["endpoint_url"]
     }
 
     package subscript(_ key: String) -> String? { values[key].flatMap { $0.isEmpty ? nil : $0 } }

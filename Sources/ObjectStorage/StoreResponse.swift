@@ -8,6 +8,14 @@ struct StoreResponse {
     var headers = HTTPHeaders()
     let content: ByteBuffer
 
+    /// A broken upload, and the codes that AWS's SDKs treat as transient or as throttling whatever their status.
+    private static let retriableCodes: Set<String> = [
+        "BadDigest", "BandwidthLimitExceeded", "EC2ThrottledException", "IncompleteBody", "LimitExceededException",
+        "PriorRequestNotComplete", "ProvisionedThroughputExceededException", "RequestLimitExceeded", "RequestThrottled",
+        "RequestThrottledException", "RequestTimeout", "RequestTimeoutException", "SlowDown", "ThrottledException", "Throttling",
+        "ThrottlingException", "TooManyRequestsException", "TransactionInProgressException",
+    ]
+
     /// The names of objects in a list, and the token of the page that follows it.
     /// - Throws: if the listing is incomplete. S3 may send errors with status 200, and a restore must not mistake one for an empty archive.
     func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
@@ -38,7 +46,7 @@ struct StoreResponse {
         case 404: return .unavailable(isWebPage ? webPageText : errorText)
         // 409: another client is creating the same object.
         case 408, 409, 425, 429, 500...: return .unavailable(errorText)
-        case 400 where ["RequestTimeout", "IncompleteBody", "BadDigest"].contains(code): return .unavailable(errorText)
+        case 400... where Self.retriableCodes.contains(code): return .unavailable(errorText)
         default: return .refused(errorText)
         }
     }

@@ -19,8 +19,8 @@ struct StoreRequest {
     var url: String
     var headers = HTTPHeaders()
     var content: ByteBuffer?
-    /// For the whole request. A typical object has 16 MiB.
-    var timeout = TimeAmount.seconds(60)
+    /// The request fails when nothing has been sent or received for this long. On a slow link it may take any time in total.
+    var stallMax = Duration.seconds(30)
 }
 
 /// A pool of HTTP connections. It follows no redirect, so credentials reach no other host.
@@ -34,11 +34,12 @@ struct PooledTransport: StoreTransport {
     init(authorities: String? = nil, proxy: StoreProxy? = nil) {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
-        configuration.timeout = HTTPClient.Configuration.Timeout(connect: .seconds(5), read: .seconds(30))
+        configuration.timeout = HTTPClient.Configuration.Timeout(connect: .seconds(5))
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.connectionsMax
         // The caller retries, with its own backoff.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.httpVersion = .http1Only
+        configuration.http1_1ConnectionDebugInitializer = { WatchedTransfer.limitUnsentBytes(of: $0) }
         if let authorities {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.trustRoots = .file(authorities)
@@ -55,13 +56,14 @@ struct PooledTransport: StoreTransport {
     func send(_ request: StoreRequest) throws(ObjectStoreError) -> StoreResponse {
         do {
             let http = try HTTPClient.Request(
-                url: request.url, method: request.method, headers: request.headers, body: request.content.map { .byteBuffer($0) })
-            let response = try client.execute(request: http, deadline: .now() + request.timeout).wait()
+                url: request.url, method: request.method, headers: request.headers, body: request.content.map { WatchedTransfer.body($0) })
+            let response = try WatchedTransfer(http).run(on: client, stallMax: request.stallMax)
             return StoreResponse(status: Int(response.status.code), headers: response.headers, content: response.body ?? ByteBuffer())
         } catch {
             let host = request.url.split(separator: "/").dropFirst().first ?? ""
             // The full description of an invalid header would show its value, which may be a token.
-            let cause = (error as? HTTPClientError)?.shortDescription ?? NetworkErrorText.cause(error)
+            let known = (error as? WatchedTransfer.Stalled)?.description ?? (error as? HTTPClientError)?.shortDescription
+            let cause = known ?? NetworkErrorText.cause(error)
             throw .unavailable("\(host)\(proxy.map { " through the proxy \($0)" } ?? ""): \(cause)")
         }
     }

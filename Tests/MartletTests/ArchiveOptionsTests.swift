@@ -1,3 +1,4 @@
+import Foundation
 import ObjectStorage
 import Testing
 
@@ -25,10 +26,39 @@ struct ArchiveOptionsTests {
     @Test(arguments: [
         ("archive.credentials", "role", "expected keys, web-identity"), ("archive.credentials", "web-identity", "needs AWS_ROLE_ARN"),
         ("archive.encryption", "yes", "expected AES256"), ("archive.kms-key", "key", "needs archive.encryption=aws:kms"),
+        ("archive.addressing", "host", "expected auto, virtual"),
         ("archive.proxy", "socks5://me:hush@127.0.0.1:1", "expected http://HOST:PORT"),
     ])
     func anInvalidSettingIsExplainedWithoutItsPassword(key: String, value: String, explanation: String) {
         let error = #expect(throws: ConfigurationError.self) { try read([key: value], Self.keys) }
         #expect(error?.description.contains(explanation) == true && error?.description.contains("hush") == false)
+    }
+
+    @Test func theConfigFileOfTheAWSToolsGivesKeysEndpointsAndTheAddressingStyle() throws {
+        let path = FileManager.default.temporaryDirectory.appendingPathComponent("aws-config-\(UUID())").path
+        let text = """
+            [profile work]
+            s3 =
+              addressing_style = virtual
+            aws_access_key_id = id
+            aws_secret_access_key = secret
+            endpoint_url = http://127.0.0.1:1
+            services = local
+            [services local]
+            s3 =
+              endpoint_url = http://localhost:2
+            sts =
+              endpoint_url = http://127.0.0.1:3
+            """
+        try text.write(toFile: path, atomically: false, encoding: .utf8)
+        defer { unlink(path) }
+        var variables = ["AWS_CONFIG_FILE": path, "AWS_DEFAULT_PROFILE": "work", "AWS_EC2_METADATA_DISABLED": "true"]
+        let store = try #require(try read([:], variables))
+        #expect(store.credentials == .file(path: path, profile: "work", initial: StoreCredentials(keyID: "id", secret: "secret")))
+        #expect(store.address.description == "s3://b/ at http://b.localhost:2")
+        #expect(try read(["archive.addressing": "path"], variables)?.address.description == "s3://b/ at http://localhost:2")
+        variables.merge(["AWS_ROLE_ARN": "role", "AWS_WEB_IDENTITY_TOKEN_FILE": "token"]) { $1 }
+        let role = try read(["archive.credentials": "web-identity"], variables)?.credentials
+        #expect(role == .webIdentity(endpoint: "http://127.0.0.1:3", role: "role", session: "martlet", tokenFile: "token"))
     }
 }

@@ -182,4 +182,24 @@ struct S3StoreTests {
             #expect(StoreProxy(url) == nil)
         }
     }
+
+    @Test(arguments: ["Throttling", "ThrottlingException", "RequestLimitExceeded", "SlowDown"])
+    func throttlingWithStatus400IsRetried(code: String) throws {
+        let script = ScriptedStore { _, number in number == 0 ? StoreResponse(400, code: code) : Self.stored }
+        try script.open().replace("a", abc)
+        #expect(script.requests.count == 2 && script.pauses.count == 1)
+    }
+
+    @Test(arguments: [
+        ("s3://b/p", "https://store.invalid:9", "https://b.store.invalid:9/p/a"),
+        ("s3://b/p", "http://127.0.0.1:9", "http://127.0.0.1:9/b/p/a"),
+        ("s3://b.c", "https://store.invalid", "https://store.invalid/b.c/a"),
+    ])
+    func aVirtualHostedRequestNamesTheBucketInTheHostWherePossible(place: String, endpoint: String, url: String) throws {
+        let (script, address) = (
+            ScriptedStore { _, _ in Self.stored }, try StoreAddress(place, endpoint: endpoint, region: nil, style: .virtual)
+        )
+        try script.open { $0.address = address }.replace("a", abc)
+        #expect(script.requests.map(\.url) == [url] && script.requests.first?.headers["host"] == [String(url.split(separator: "/")[1])])
+    }
 }

@@ -132,6 +132,11 @@ extension OwnKey {
             About("kind", "the bucket's own", allowed: "AES256, aws:kms or aws:kms:dsse", "The server-side encryption of uploaded objects.")
         case .archiveKMSKey:
             About("key", "the store's own", allowed: "the id or ARN of a key", "The KMS key for archive.encryption=aws:kms.")
+        case .archiveAddressing:
+            About(
+                "style", nil, allowed: "auto, virtual or path",
+                "Whether requests name the bucket in the host (virtual) or in the path. Default: addressing_style in ~/.aws/config, or else "
+                    + "auto, which is virtual only for Amazon S3.")
         case .archiveProxy:
             About("url", nil, allowed: "http://HOST:PORT or http://USER:PASSWORD@HOST:PORT", "An HTTP proxy for the archive and for STS.")
         case .queueBroker:

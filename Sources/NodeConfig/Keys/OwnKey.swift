@@ -29,6 +29,7 @@ package enum OwnKey: String, CaseIterable {
     case archive
     case archiveEndpoint = "archive.endpoint"
     case archiveRegion = "archive.region"
+    case archiveAddressing = "archive.addressing"
     case archiveCredentials = "archive.credentials"
     case archiveEncryption = "archive.encryption"
     case archiveKMSKey = "archive.kms-key"

@@ -31,7 +31,8 @@ private struct ArchiveReader {
     let variables: [String: String]
     var warnings: [String] = []
 
-    private var profileName: String { variables["AWS_PROFILE"] ?? "default" }
+    private var profileName: String { variables["AWS_PROFILE"] ?? variables["AWS_DEFAULT_PROFILE"] ?? "default" }
+    private var configPath: String { variables["AWS_CONFIG_FILE"] ?? "\(home)/.aws/config" }
     private var home: String { variables["HOME"] ?? "" }
 
     func given(_ key: OwnKey) -> Setting? { settings.first { $0.key == key.rawValue }.flatMap { $0.value.isEmpty ? nil : $0 } }
@@ -58,13 +59,21 @@ private struct ArchiveReader {
     }
 
     private func readAddress(_ place: Setting) throws(ConfigurationError) -> StoreAddress {
-        let common = try readProfile(variables["AWS_CONFIG_FILE"] ?? "\(home)/.aws/config", place)
+        let common = try readProfile(configPath, place)
+        let chosen = given(.archiveAddressing)
+        guard let style = StoreAddress.Style(rawValue: chosen?.value ?? common["s3.addressing_style"] ?? "auto") else {
+            let allowed = OwnKey.archiveAddressing.about.allowed
+            throw chosen.map { ConfigurationError($0, allowed: allowed) }
+                ?? ConfigurationError(place, "addressing_style in \(configPath) must be \(allowed)")
+        }
         // An empty setting selects Amazon S3, whatever the variables say.
         let named = settings.first { $0.key == OwnKey.archiveEndpoint.rawValue }?.value
         let endpoint: String? = named ?? variables["AWS_ENDPOINT_URL_S3"] ?? variables["AWS_ENDPOINT_URL"]
         let region: String? = given(.archiveRegion)?.value ?? variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"]
         do throws(StoreAddress.Problem) {
-            return try StoreAddress(place.value, endpoint: endpoint ?? common["endpoint_url"], region: region ?? common["region"])
+            return try StoreAddress(
+                place.value, endpoint: endpoint ?? common.endpoint(of: "s3"), region: region ?? common["s3.region"] ?? common["region"],
+                style: style)
         } catch {
             throw ConfigurationError(
                 place, "\(place.key)=\(place.value) cannot be used: \(error); expected \(OwnKey.archive.about.allowed)")
@@ -73,9 +82,10 @@ private struct ArchiveReader {
 
     private mutating func readCredentials(for address: StoreAddress, _ place: Setting) throws(ConfigurationError) -> CredentialSource {
         guard let setting = given(.archiveCredentials), setting.value != "keys" else { return try readKeys(place) }
+        let profile = try readProfile(configPath, place)
         do throws(StoreAddress.Problem) {
             switch setting.value {
-            case "web-identity": return try .webIdentity(variables, for: address)
+            case "web-identity": return try .webIdentity(variables, for: address, profile: profile)
             case "container": return try .container(variables)
             case "instance": return try .instance(variables)
             default: break
@@ -87,8 +97,9 @@ private struct ArchiveReader {
     }
 
     private mutating func readKeys(_ place: Setting) throws(ConfigurationError) -> CredentialSource {
-        let path = variables["AWS_SHARED_CREDENTIALS_FILE"] ?? "\(home)/.aws/credentials"
-        let inFile = try readProfile(path, place).credentials
+        var path = variables["AWS_SHARED_CREDENTIALS_FILE"] ?? "\(home)/.aws/credentials"
+        var inFile = try readProfile(path, place).credentials
+        if inFile == nil, let inConfig = try readProfile(configPath, place).credentials { (path, inFile) = (configPath, inConfig) }
         if inFile != nil, FileProblem.isReadableByAll(path) {
             warnings.append("\(path) holds a secret, and every user on this machine can read it: chmod o-r \(path)")
         }

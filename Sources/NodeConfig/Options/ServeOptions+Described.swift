@@ -1,7 +1,8 @@
 extension ServeOptions {
     /// Martlet's own settings that a new node of the cluster needs too.
     private static let sharedKeys: Set<OwnKey> = [
-        .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .queueBroker, .queueFiler,
+        .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing,
+        .queueBroker, .queueFiler,
         .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy, .registryURL, .registryUser,
         .registryPasswordFile, .registryCA,
     ]

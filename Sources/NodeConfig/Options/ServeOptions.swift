@@ -118,7 +118,8 @@ package struct ServeOptions {
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)
-        case .archive, .archiveEndpoint, .archiveRegion, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy:
+        case .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing, .archiveCredentials, .archiveEncryption, .archiveKMSKey,
+            .archiveProxy:
             break  // ArchiveOptions.
         case .firstUserName, .firstUserPasswordFile: break  // FirstUser.
         case .queueBroker, .queueFiler: break  // QueueOptions.

@@ -62,6 +62,7 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.archive)) var archive: String?
     @Option(help: .about(.archiveEndpoint)) var archiveEndpoint: String?
     @Option(help: .about(.archiveRegion)) var archiveRegion: String?
+    @Option(help: .about(.archiveAddressing)) var archiveAddressing: String?
     @Option(help: .about(.archiveCredentials)) var archiveCredentials: String?
     @Option(help: .about(.archiveEncryption)) var archiveEncryption: String?
     @Option(help: .about(.archiveKMSKey)) var archiveKmsKey: String?
@@ -94,7 +95,8 @@ struct Serve: AsyncParsableCommand {
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
             (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
-            (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption), (.archiveKMSKey, archiveKmsKey),
+            (.archiveAddressing, archiveAddressing), (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption),
+            (.archiveKMSKey, archiveKmsKey),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
             (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),
             (.registryPasswordFile, consoleSchemaRegistryPasswordFile), (.registryCA, consoleSchemaRegistryCa),
