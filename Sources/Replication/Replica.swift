@@ -45,6 +45,8 @@ public final class Replica {
     var checkpointed: SnapshotMark
     /// The snapshot that is being fetched, if any.
     var fetch: SnapshotFetch?
+    /// The last entry of the latest append that was dropped for lack of disk space.
+    var droppedThrough = LogIndex.zero
     /// The mark of an installed snapshot is not durable in the journal yet. No checkpoint may be recorded until it is.
     var awaitsInstalled = false
     /// The journal write that carries that mark.

@@ -376,7 +376,10 @@ public final class ReplicationCore {
             if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Drop entries that the journal has no space for. The leader sends them again.
-                guard takes(append.entries, of: replica.group) else { continue }
+                guard takes(append.entries, of: replica.group) else {
+                    replica.droppedThrough = append.entries[append.entries.count - 1].index
+                    continue
+                }
                 // Over the memory limit, still accept what the group needs to make progress.
                 if !hasMemory(for: replica) { append.keepWhatIsNeededToCommit(in: message.term) }
                 append.detach()

@@ -15,6 +15,7 @@ extension ReplicationCore {
         let wanted = replica.fetch?.wanted ?? .zero
         if replica.fetch?.source != offer.from { replica.fetch?.asked = nil }
         replica.fetch?.source = offer.from
+        replica.fetch?.isOffered = true
         // Never lower the target: an older snapshot is already known to be useless.
         replica.fetch?.wanted = max(wanted, offer.mark.index)
         replica.fetch?.attempts = 0
@@ -30,7 +31,7 @@ extension ReplicationCore {
         if intake.mark.index <= replica.raft.applied { endFetch(of: replica) }
     }
 
-    private func beginFetch(_ fetch: SnapshotFetch, for replica: Replica) {
+    func beginFetch(_ fetch: SnapshotFetch, for replica: Replica) {
         nextRequestNumber += 1
         replica.fetch = fetch
         replica.fetch?.serial = nextRequestNumber
@@ -73,7 +74,7 @@ extension ReplicationCore {
         switch fetch.phase {
         case .records(let intake): if intake.mark.index <= replica.raft.applied { endFetch(of: replica) }
         // The log is advancing again. A leader, or a replica without an offer, would otherwise keep an earlier partial snapshot forever.
-        case .head: if fetch.source == nil || replica.raft.role == .leader { endFetch(of: replica) }
+        case .head: if fetch.source == nil || !fetch.isOffered || replica.raft.role == .leader { endFetch(of: replica) }
         case .installing, .clearing: break
         }
     }
@@ -137,17 +138,23 @@ extension ReplicationCore {
             if intake.mark.index <= replica.raft.applied { return endFetch(of: replica) }
             if intake.needs == nil { return install(intake, of: replica, at: now) }
         }
-        guard let source = fetch.source, takesPlace(replica) else { return }
+        guard let source = fetch.source else { return }
+        // Do not request a piece that would not fit on the disk. The slot goes to a snapshot that may free space.
+        guard hasSpace(for: limits.snapshots.pieceBytesMax) || SpaceFreeingSnapshot(for: replica).mayUseReserve else {
+            if fetch.isActive { wantsFetchRound = true }
+            replica.fetch?.isActive = false
+            replica.fetch?.due = now + limits.snapshots.answerMax
+            return
+        }
+        guard takesPlace(replica) else { return }
         if case .records = fetch.phase, now < nextPiece {
             replica.fetch?.due = nextPiece
             return
         }
         replica.fetch?.due = now + limits.snapshots.answerMax
-        // Do not request a piece that would not fit on the disk.
-        guard hasSpace(for: limits.snapshots.pieceBytesMax) else { return }
         nextRequestNumber += 1
         replica.fetch?.asked = nextRequestNumber
-        say(.ask(request(fetch)), number: nextRequestNumber, of: replica.group, to: source)
+        say(.ask(fetch.request), number: nextRequestNumber, of: replica.group, to: source)
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {
@@ -155,17 +162,6 @@ extension ReplicationCore {
         guard fetching.values.count(where: { $0.fetch?.isActive == true }) < max(1, limits.snapshots.fetchesMax) else { return false }
         replica.fetch?.isActive = true
         return true
-    }
-
-    private func request(_ fetch: SnapshotFetch) -> SnapshotMessage.Request {
-        switch fetch.phase {
-        case .head(nil): return .head(atLeast: fetch.wanted)
-        case .head(let head?): return .headPart(head.mark.position, from: head.bytes.readableBytes)
-        case .records(let intake), .installing(let intake):
-            guard let needs = intake.needs else { violated("snapshot records may be requested only while some are missing") }
-            return .records(from: needs.lowerBound, upTo: needs.upperBound)
-        case .clearing: violated("no snapshot request may be sent while files are being removed")
-        }
     }
 
     // MARK: - Responses

@@ -47,6 +47,10 @@ struct SnapshotFetch {
     var isSaving = false
     /// Whether a disk problem has blocked the fetch and has been logged.
     var isHeldUp = false
+    /// See ``SpaceFreeingSnapshot``.
+    var seeksSpace = false
+    /// Whether a leader has offered a snapshot. If not, the log may still bring the replica up to date.
+    var isOffered = false
 
     var intake: (any SnapshotIntake)? {
         switch phase {
@@ -66,5 +70,17 @@ struct SnapshotFetch {
 
     var isInstalling: Bool {
         if case .installing = phase { true } else { false }
+    }
+
+    /// What to ask the source for next.
+    var request: SnapshotMessage.Request {
+        switch phase {
+        case .head(nil): return .head(atLeast: wanted)
+        case .head(let head?): return .headPart(head.mark.position, from: head.bytes.readableBytes)
+        case .records(let intake), .installing(let intake):
+            guard let needs = intake.needs else { violated("snapshot records may be requested only while some are missing") }
+            return .records(from: needs.lowerBound, upTo: needs.upperBound)
+        case .clearing: violated("no snapshot request may be sent while files are being removed")
+        }
     }
 }

@@ -12,6 +12,9 @@ public protocol SnapshotIntake: AnyObject {
     /// The range of records that is still missing. Nil once all have arrived, and always for an image.
     var needs: Range<Int64>? { get }
 
+    /// About how many bytes are still missing; nil unless installing the snapshot would free more than that.
+    var bytesToFreeSpace: Int? { get }
+
     /// Adds records that start at `needs.lowerBound`. An empty buffer means that the rest of `needs` has none. If it throws, nothing is
     /// added.
     func take(_ records: ByteBuffer) throws(SnapshotRefused)
@@ -55,4 +58,8 @@ extension SnapshotIntake {
     public func beginSaving() -> Checkpoint? { nil }
     public func finishSaving(_ outcome: CheckpointOutcome) {}
     public func discard() -> Checkpoint? { nil }
+}
+
+extension SnapshotIntake {
+    public var bytesToFreeSpace: Int? { nil }
 }

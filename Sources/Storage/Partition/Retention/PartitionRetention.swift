@@ -127,6 +127,8 @@ package struct PartitionRetention {
     package func dropArchivedCopies(at now: WallTime) {
         guard !partition.isLeading, partition.settings.archive != nil, !partition.replica.isBusyWithSnapshot else { return }
         partition.skipsArchivedUntil = partition.environment.clock.now + .seconds(60)
+        // Only a snapshot can tell this replica what has been archived since its disk filled up.
+        SpaceFreeingSnapshot(for: partition.replica).request()
         guard let end = partition.image.archive.endOffset else { return }
         var everything = PartitionLog.Retention(time: nil, bytes: 0)
         everything.endMax = end

@@ -84,6 +84,14 @@ final class PartitionIntake: SnapshotIntake {
         return next < snapshot.endOffset ? next..<snapshot.endOffset : nil
     }
 
+    /// The estimate takes all records to be as large as the partition's own.
+    var bytesToFreeSpace: Int? {
+        let (log, missing) = (partition.log, Int64(needs?.count ?? 0))
+        let dropped = min(snapshot.startOffset, log.endOffset) - log.startOffset
+        guard dropped > missing else { return nil }
+        return Int(log.byteCount / (log.endOffset - log.startOffset) * missing)
+    }
+
     /// Adjusts or empties the stage if it no longer begins where the partition's records end.
     private func align() {
         guard !isSaving, let first = stage.coveredFrom else { return }
