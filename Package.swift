@@ -194,7 +194,8 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
-                "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", nioHTTP1,
+                "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
+                nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",

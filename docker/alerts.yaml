@@ -131,7 +131,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted|recovery_point_stalled|publishing_stalled"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted|recovery_point_stalled|publishing_stalled|restore_incomplete"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -177,7 +177,7 @@ groups:
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
-            kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled",
+            kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
           }) > 0
         for: 5m

@@ -112,7 +112,8 @@ struct NodeRules {
             problems.append(
                 HealthProblem(
                     .notArchived, .warning, node: node, warning,
-                    remedy: "check that the node can reach the object store, and that the store accepts uploads and keeps up"))
+                    remedy: "check that the node can reach the object store, and that the store accepts uploads and keeps up; "
+                        + "`martlet archive status` shows the backlog"))
         }
         for certificate in report.certificates {
             let days = certificate.daysLeft(at: facts.now)

@@ -74,6 +74,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let replicaComparison = FeatureLevel(11)
     /// Nodes report to each other whether they are fit to lead.
     public static let fitnessReports = FeatureLevel(11)
-    /// The metadata records a restore from the archive until it is complete.
+    /// The metadata records a restore from the archive until it is complete, and the archive's owner writes heartbeats.
     public static let restoreInProgress = FeatureLevel(11)
 }

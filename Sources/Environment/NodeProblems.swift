@@ -20,14 +20,17 @@ public struct NodeProblem: Sendable, Equatable {
         /// active partitions, raise `limits.disk.erasure-max-ms`.
         case erasureOverdue = "erasure_overdue"
         /// Degraded: Another cluster owns the archive, so this one writes and deletes nothing there. Remedy: After a restore, move the
-        /// clients and stop this cluster. Otherwise give it a prefix of its own.
+        /// clients and stop this cluster, or undo it with `martlet archive reclaim`. Otherwise give it a prefix of its own.
         case archiveNotOwned = "archive_not_owned"
         /// Degraded: A node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there. Remedy: Correct
         /// the node's `archive` setting, and restart it.
         case archiveMisplaced = "archive_misplaced"
         /// Degraded: The archive has changes that the cluster does not know, usually because it was started from a backup. It writes and
-        /// deletes nothing there. Remedy: Decide which history to keep: see docs/operate/recovery.md.
+        /// deletes nothing there. Remedy: Keep the cluster's history with `martlet archive reclaim`, or restore into a new cluster.
         case archiveAhead = "archive_ahead"
+        /// Degraded: A restore from tiered storage is running or was interrupted, so consumers of its topics wait. Remedy: If it was
+        /// interrupted, run the same `martlet archive restore` again.
+        case restoreIncomplete = "restore_incomplete"
         /// Degraded: Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker
         /// and filer. The problem names the last error.
         case publishingStalled = "publishing_stalled"

@@ -85,6 +85,8 @@ package final class NodeCore: CoreBody {
             selfRepair,
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
             isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,
+            isHome ? store.map { OwnerHeartbeatWriter(context, store: $0) } : nil,
+            isHome ? RestoreWatch(context) : nil,
             isHome ? store.map { ClusterArchiver(context, store: $0) } : nil,
             archive,
             store.map { OffsetExporter(context, store: $0) },

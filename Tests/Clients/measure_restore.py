@@ -105,7 +105,7 @@ def main(count: int) -> None:
             node.kill()
             node = start(pathlib.Path(directory, "new"), store)
             store.is_slow, store.requests, began = True, 0, time.monotonic()
-            run(node, "archive", "restore", "--config", str(node.config))
+            run(node, "archive", "restore", "--take-over", "--config", str(node.config))
             objects = sum(name.endswith(".log") for name in store.names)
             print(f"{objects} objects restored in {time.monotonic() - began:.1f} s, with {store.requests} requests")
         finally:

@@ -92,7 +92,7 @@ def test_records_that_were_aborted_before_their_upload_stay_hidden(new_cluster, 
         node.kill()
         shutil.rmtree(node.directory / "data")
     cluster = archiving_cluster(new_cluster, store.endpoint, {**config, "log.cleaner.enable": "true"})
-    cluster.nodes[0].martlet("archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint, **VARIABLES)
+    cluster.nodes[0].martlet("archive", "restore", "--take-over", "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint, **VARIABLES)
     if policy == "compact":
         reader = Confluent(cluster.address)
         until("compaction removes the aborted records", lambda: len(reader.replay(TOPIC, 0, "read_uncommitted")) <= len(committed))

@@ -138,7 +138,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
         node.kill()
         shutil.rmtree(node.directory / "data")
     cluster = archiving_cluster(new_cluster, seaweed.endpoint, QUICK)
-    restore = ["archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint]
+    restore = ["archive", "restore", "--take-over", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint]
     told = cluster.nodes[0].martlet(*restore, **VARIABLES)
     assert all(f"{topic}: {end} records restored" in told for topic, end in ends.items()), told
     assert "committed offsets of 2 groups restored" in told, told

@@ -45,7 +45,7 @@ def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster:
         node.kill()
         shutil.rmtree(node.directory / "data")
     cluster = archiving_cluster(new_cluster, seaweed.endpoint, NODES)
-    cluster.nodes[0].martlet("archive", "restore", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint, **s3.VARIABLES)
+    cluster.nodes[0].martlet("archive", "restore", "--take-over", "--archive", QUICK["archive"], "--archive-endpoint", seaweed.endpoint, **s3.VARIABLES)
     check(cluster)
     # New records replace restored ones.
     for state in states:

@@ -153,13 +153,13 @@ def test_a_restore_gives_nothing_up_unasked(store: FaultyStore, start: Start) ->
     bucket.delete_object(Bucket="records", Key=middle["Key"])
     assert "t-0: offsets 1 to 1 are missing from the archive" in archive(store, "verify", status=1)
     node = start()
-    restore = ["restore", "--bootstrap", node.address]
-    assert "--skip-gaps" in archive(store, *restore, status=1)
+    restore = ["restore", "--take-over", "--bootstrap", node.address]
+    assert "--accept-loss" in archive(store, *restore, status=1)
     # A client came too early.
     node.martlet("topics", "create", "t")
     assert "a different topic with that name" in archive(store, *restore, "--skip-gaps", status=1)
     Confluent(node.address).delete_topic("t")
-    assert "1 records restored" in archive(store, *restore, "--skip-gaps")
+    assert "1 records restored" in archive(store, *restore, "--accept-loss")
     assert [r.value for r in Java(node.address).consume("t", 0, 2, 1)] == values[2:]
 
 

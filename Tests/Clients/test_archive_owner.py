@@ -25,9 +25,9 @@ TIERED = {"remote.storage.enable": "true"}
 
 
 def objects(endpoint: str, prefix: str = "test/") -> dict[str, str]:
-    """The ETag of each object, except the one with which a node probes the store."""
+    """The ETag of each object, except heartbeats and the one with which a node probes the store."""
     pages = s3.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket="records", Prefix=prefix)
-    return {o["Key"]: o["ETag"] for page in pages for o in page.get("Contents", []) if not o["Key"].endswith("README.txt")}
+    return {o["Key"]: o["ETag"] for page in pages for o in page.get("Contents", []) if not o["Key"].endswith("README.txt") and "/heartbeats/" not in o["Key"]}
 
 
 def archived_end(endpoint: str, topic: str, partition: int = 0) -> int:
@@ -46,7 +46,7 @@ def problems(node: Node) -> set[tuple[str, int | None]]:
 
 def restore(node: Node, endpoint: str, *words: str, status: int = 0) -> str:
     place = ("--archive", QUICK["archive"], "--archive-endpoint", endpoint)
-    return node.martlet("archive", "restore", *place, *words, status=status, **s3.VARIABLES)
+    return node.martlet("archive", "restore", "--take-over", *place, *words, status=status, **s3.VARIABLES)
 
 
 def records_in(node: Node, topic: str) -> int:
@@ -105,12 +105,12 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     produce(node, "orders", 10)
     until(lambda: problems(node) == {("archive_ahead", 1)}, "the backup does not report that the archive is ahead")
     until(lambda: "failing" in node.martlet("archive", "status", status=1), "the status shows nothing")
-    assert node.martlet("archive", "status", status=1).count("archive.takeover.epoch=1") == 1
+    assert node.martlet("archive", "status", status=1).count("martlet archive reclaim") == 1
     assert "ahead of this cluster" in node.martlet("archive", "flush", "--wait", "1", status=1)
     assert "a restore cannot add the newer records" in restore(node, endpoint, status=1)
     assert objects(endpoint) == before
 
-    node.martlet("cluster", "configure", "archive.takeover.epoch=1")
+    node.martlet("archive", "reclaim", "--take-over", "--config", str(node.config), **s3.VARIABLES)
     until(lambda: not problems(node), "the cluster does not take over")
     node.martlet("archive", "flush")
     node.martlet("archive", "status")

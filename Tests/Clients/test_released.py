@@ -144,6 +144,8 @@ def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..
     stored, found = release.stored("archived"), contents(node.address)
     assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
     del found["topic_ids"]  # a restore creates the topics again
+    for topic in found["topics"].values():  # the id of a restore is random
+        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":restore=")[0]
     if release is V0_2:  # it left no gap in the leader epochs, and had no options
         for topic in found["topics"].values():
             topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":1000:whole")[0] + ":0"

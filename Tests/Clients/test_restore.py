@@ -37,8 +37,8 @@ SECURED = {
 
 
 def restore(node: Node, *words: str, status: int = 0) -> str:
-    """The archive's settings come from the node's file."""
-    return node.martlet("archive", "restore", "--config", str(node.config), *words, status=status, **s3.VARIABLES)
+    """The archive's settings come from the node's file. It does not wait for the former owner's heartbeat to end."""
+    return node.martlet("archive", "restore", "--take-over", "--config", str(node.config), *words, status=status, **s3.VARIABLES)
 
 
 def inspect(node: Node, *words: str, status: int = 0) -> str:
@@ -56,7 +56,7 @@ def flush(node: Node) -> None:
 def objects(endpoint: str, under: str = "") -> dict[str, str]:
     """The checksum of each object, by name."""
     pages = s3.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket="records", Prefix=f"test/{under}")
-    return {found["Key"]: found["ETag"] for page in pages for found in page.get("Contents", [])}
+    return {found["Key"]: found["ETag"] for page in pages for found in page.get("Contents", []) if "/heartbeats/" not in found["Key"]}
 
 
 def archived_end(node: Node, topic: str) -> int:
@@ -232,7 +232,7 @@ def test_a_different_topic_of_the_same_name_gets_no_offsets(lost: Node, new_node
     assert "old " in node.martlet("archive", "status")
 
 
-def test_the_old_cluster_cannot_take_the_archive_back(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+def test_a_restore_into_the_old_cluster_is_refused(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
     node = archiving_node(new_node, store.endpoint, CONFIG)
     restore(node)
     assert "restored with other options" in restore(node, "--latest", status=1)
@@ -240,11 +240,12 @@ def test_the_old_cluster_cannot_take_the_archive_back(lost: Node, new_node: NewN
     assert "epoch 2" in inspect(node, "list")
 
 
-def test_a_user_cannot_read_another_topic_through_its_origin(new_node: NewNode, store: FaultyStore) -> None:
+@pytest.mark.parametrize("options", ["", ":name=payments:read-only"])
+def test_a_user_cannot_name_another_topic_as_an_origin(new_node: NewNode, store: FaultyStore, options: str) -> None:
     node = archiving_node(new_node, store.endpoint, {**CONFIG, **SECURED})
     node.martlet("users", "set", "alice", password="secret")
     node.martlet("acls", "add", "alice", "--allow", "create", "--topic", "mine")
-    words = ["topics", "create", "mine", "--config", "remote.storage.enable=true", "--config", f"archive.origin={'A' * 22}:0:name=payments:read-only"]
+    words = ["topics", "create", "mine", "--config", "remote.storage.enable=true", "--config", f"archive.origin={'A' * 22}:0{options}"]
     login = ["--user", "alice", "--mechanism", SCRAM_256]
     said = node.martlet(*words, *login, bootstrap=f"127.0.0.1:{node.login_port}", status=1, MARTLET_PASSWORD="secret")
     assert "needs Alter on the cluster" in said

@@ -83,7 +83,7 @@ def test_a_lost_or_outdated_point_and_a_lost_offset_file_need_the_operators_cons
     assert "committed offsets of 0 groups" in restore(node, "--allow-incomplete", "--dry-run")
     put(store, files)
     store.unlisted = "/groups/"
-    assert f"--allow-incomplete: {POINT}" in restore(node, "--allow-incomplete")
+    assert f"accepted loss: {POINT}" in restore(node, "--allow-incomplete")
     assert offsets(node) == {"x": 2, "y": 1} and values(node, "x") == [b"a", b"b", b"c"]
     inspect(node, "verify")
 

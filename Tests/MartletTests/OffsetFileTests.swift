@@ -2,7 +2,7 @@ import Environment
 import Testing
 
 @testable import NodeConfig
-@testable import martlet
+@testable import ClusterTools
 
 /// Files of offsets as people's programs save them.
 struct OffsetFileTests {

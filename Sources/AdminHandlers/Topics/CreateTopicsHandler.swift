@@ -32,13 +32,11 @@ struct CreateTopicsHandler: RequestHandler {
             denied.append(failure(topic.name, .topicAuthorizationFailed, denial))
             return true
         }
-        // An origin with options can name the archived records of any topic.
+        // An origin can name any archived topic, and take its place in the manifest.
         if !access.hasOnCluster(.alter) {
             let key = TopicConfigs.archiveOrigin.name
             message.topics.removeAll { topic in
-                // Any third field counts, so that this does not depend on how the value is normalized later.
-                let values: [String] = topic.configs.filter { $0.name == key }.compactMap(\.value)
-                guard values.contains(where: { $0.split(separator: ":").count > 2 }) else { return false }
+                guard topic.configs.contains(where: { $0.name == key && $0.value?.isEmpty == false }) else { return false }
                 denied.append(
                     failure(topic.name, .topicAuthorizationFailed, "Restoring a topic from the archive needs Alter on the cluster"))
                 return true

@@ -28,13 +28,13 @@ package struct ArchiveClaim: Sendable {
             }
             guard hasOwn else {
                 throw ObjectStoreError.notOwner(
-                    "it holds the topics of another cluster, such as \(other); restore them, or use another prefix")
+                    "it holds the topics of another cluster, such as \(other); run `martlet archive restore`, or use another prefix")
             }
             try describeOtherTopics(at: now, in: store)
         } else if expectsObjects {
             throw ObjectStoreError.notOwner(
                 "the store lists nothing under this node's prefix, although the cluster has archived objects; correct the prefix, or "
-                    + "confirm it with `martlet cluster configure \(BrokerConfigs.archiveTakeoverEpoch.name)=0`")
+                    + "confirm it with `martlet archive reclaim`")
         }
         return try ArchiveOwner.take(from: nil, for: clusterID, newArchiveID: newArchiveID, at: now, in: store)
     }

@@ -107,7 +107,7 @@ extension ClusterManifest {
         let id = "\(image.clusterID)"
         clusterID = id
         settings = (image.brokerConfigs[MetadataImage.clusterDefaults] ?? [:]).filter { name, _ in
-            ![BrokerConfigs.archiveID.name, BrokerConfigs.archiveTakeoverEpoch.name].contains(name)
+            ![BrokerConfigs.archiveID.name, BrokerConfigs.archiveRestore.name, BrokerConfigs.archiveTakeoverEpoch.name].contains(name)
                 && BrokerConfigs.definition(name)?.isSensitive == false
         }
         var inherited: [String: String] = [:]

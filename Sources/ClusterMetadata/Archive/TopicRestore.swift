@@ -163,14 +163,14 @@ package struct TopicRestore: Sendable {
     }
 
     /// The settings of the new topic, without ``protectingConfigs(against:at:)``.
-    package func configs(asTopic name: String) -> [String: String] {
+    package func configs(asTopic name: String, restoreID: UInt32? = nil) -> [String: String] {
         var configs = entry.topic.configs
         // A rehearsal must not publish into the original's destination.
         if options.isReadOnly { configs[TopicConfigs.seaweedmqTopic.name] = nil }
         guard entry.topic.isArchived else { return configs }
         let highest: Int32 = parts.map { max($0.history.leaderEpoch, $0.laterEpoch) }.max() ?? 0
         var origin = ArchiveOrigin(topicID: entry.topic.id, epoch: highest + Self.epochGap)
-        origin.ownerEpoch = ownerEpoch
+        (origin.ownerEpoch, origin.restoreID) = (ownerEpoch, restoreID)
         origin.topicName = name == entry.topic.folder ? nil : entry.topic.folder
         origin.isReadOnly = options.isReadOnly
         origin.skipsGaps = options.skipsGaps && parts.contains { $0.history.hasManifest && !$0.missing.isEmpty }

@@ -1,7 +1,7 @@
 /// The value of `archive.origin`: the topic of an earlier cluster from whose archived records a new topic is restored.
 ///
 /// The text is `TOPIC-ID:EPOCH`. From `FeatureLevel.archiveManifest` on, `:name=NAME`, `:read-only`, `:skip-gaps`, `:whole`,
-/// `:owner=EPOCH` and `:ends=LIST` may follow.
+/// `:owner=EPOCH` and `:ends=LIST` may follow, and from `FeatureLevel.restoreInProgress` on a final `:restore=ID`.
 package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The earlier topic's id, in Kafka's base64 form.
     package var topicID: String
@@ -22,6 +22,8 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     package var isWhole = false
     /// The owner epoch whose manifests are restored; nil for the latest.
     package var ownerEpoch: UInt32?
+    /// The ``PendingRestore`` that created the topic.
+    package var restoreID: UInt32?
 
     /// The offsets are written in base 36, so that thousands fit into a setting.
     private static let radix = 36
@@ -44,6 +46,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
             case "name" where !value.isEmpty && value != "." && value != ".." && Self.isPlain(value, besides: "-_."):
                 topicName = String(value)
             case "owner" where UInt32(value) != nil: ownerEpoch = UInt32(value)
+            case "restore" where UInt32(value) != nil: restoreID = UInt32(value)
             case "ends":
                 for number in value.split(separator: ",", omittingEmptySubsequences: false) {
                     let end = Int64(number, radix: Self.radix)
@@ -73,6 +76,7 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
         if isWhole { parts.append("whole") }
         if let ownerEpoch { parts.append("owner=\(ownerEpoch)") }
         if !ends.isEmpty { parts.append("ends=" + ends.map { $0.map { String($0, radix: Self.radix) } ?? "" }.joined(separator: ",")) }
+        if let restoreID { parts.append("restore=\(restoreID)") }
         return parts.joined(separator: ":")
     }
 }

@@ -183,7 +183,11 @@ extension BrokerConfigs {
     )
     package static let archiveTakeoverEpoch = key(
         "archive.takeover.epoch", .optionalInt, nil, .atLeast(0), .ofCluster, isToldOnlyWhenSet: true,
-        "Set it to the archive's owner epoch, which the health verdict names, to let a cluster that was started from a backup continue the archive from its own state. 0 lets an upgraded cluster claim an empty prefix. The controller then removes it."
+        "Set by `martlet archive reclaim`: the owner epoch after which this cluster continues the archive from its own state. 0 lets it claim an empty prefix. The controller then removes it."
+    )
+    package static let archiveRestore = key(
+        "archive.restore", .string, "", .any, .ofCluster, isToldOnlyWhenSet: true,
+        "Set by `martlet archive restore` until it has finished. Consumers of the restored topics wait for their offsets, and no topic is created automatically. Delete it to abandon the restore."
     )
     package static let archiveUsersEnable = key(
         "archive.users.enable", .boolean, "true", .any, .dynamic, isToldOnlyWhenSet: true,

@@ -7,7 +7,9 @@ extension BrokerConfigs {
         Section(title: "Authorization", configs: authorization),
         Section(title: "Topics", configs: topics),
         Section(title: "Topic defaults", configs: topicDefaults + coarser),
-        Section(title: "Tiered storage", configs: [archiveID.definition, archiveTakeoverEpoch.definition, archiveUsersEnable.definition]),
+        Section(
+            title: "Tiered storage",
+            configs: [archiveID.definition, archiveRestore.definition, archiveTakeoverEpoch.definition, archiveUsersEnable.definition]),
         Section(title: "Connections and requests", configs: connections),
         Section(title: "Producers and transactions", configs: producers),
         Section(title: "Consumer groups and offsets", configs: groups),

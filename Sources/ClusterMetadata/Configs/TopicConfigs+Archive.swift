@@ -22,8 +22,9 @@ extension TopicConfigs {
             return ConfigProblem(
                 archiveOrigin.name, origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
         }
-        if former == nil, ArchiveOrigin(origin)?.hasOptions == true, level < .archiveManifest {
-            return ConfigProblem("this restore needs feature level \(FeatureLevel.archiveManifest), but the cluster is at level \(level)")
+        if former == nil, let parsed = ArchiveOrigin(origin), parsed.hasOptions {
+            let needed: FeatureLevel = parsed.restoreID == nil ? .archiveManifest : .restoreInProgress
+            if level < needed { return ConfigProblem("this restore needs feature level \(needed), but the cluster is at level \(level)") }
         }
         guard isEnabled else {
             guard let former, remoteStorageEnable.value(in: former), !value(remoteLogDeleteOnDisable) else { return nil }

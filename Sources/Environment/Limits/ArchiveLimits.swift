@@ -6,6 +6,8 @@ public struct ArchiveLimits: Sendable {
     public var objectBytesMax = 16 << 20
     /// The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines are lost.
     public var delayMax: Duration = .seconds(600)
+    /// How often the controller writes a heartbeat to the archive. A restore waits for two missed ones before it takes the archive over.
+    public var heartbeatInterval: Duration = .seconds(10)
     /// Concurrent uploads per core.
     public var uploadsMax = 4
     /// How long a node relies on its last check that its cluster owns the archive. A later write checks again first.

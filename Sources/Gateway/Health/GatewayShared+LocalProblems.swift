@@ -21,7 +21,10 @@ extension GatewayShared {
         let findings = health.findings
         var problems = notedProblems
         problems += archive.troubles.map {
-            .init(.notArchived, $0, remedy: "check the node's archive settings, and that the store accepts uploads and deletions")
+            .init(
+                .notArchived, $0,
+                remedy:
+                    "check the node's archive settings, and that the store accepts uploads and deletions; then run `martlet archive flush`")
         }
         if let warning = security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
         if let diskRoomBytes, diskRoomBytes < Self.diskRoomMin {

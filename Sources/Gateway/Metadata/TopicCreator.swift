@@ -85,8 +85,8 @@ package final class TopicCreator {
     /// Whether a topic of this name may be created automatically.
     func mayAutoCreate(_ name: String) -> Bool { TopicName.problem(name) == nil && !TopicName.isInternal(name) }
 
-    /// `auto.create.topics.enable`
+    /// `auto.create.topics.enable`. During a restore, a new topic could take the name of an archived one.
     var autoCreatesTopics: Bool {
-        cluster.settings[BrokerConfigs.autoCreateTopicsEnable]
+        cluster.settings[BrokerConfigs.autoCreateTopicsEnable] && PendingRestore(in: cluster.metadata) == nil
     }
 }

@@ -10,8 +10,10 @@ extension OffsetManager {
     /// - v6: leader epochs (KIP-320). v7: static members (KIP-345).
     /// - v9: an unknown group is GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
     /// - A standalone consumer or an admin sends a negative generation. Such a commit creates the group, and is rejected if it has members.
+    /// - Parameter isRestore: the offsets come from the archive. They are accepted although the group has members, which wait for them.
     package func commit(
-        _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<OffsetCommitResponse>,
+        _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, isRestore: Bool = false,
+        reply: @escaping Reply<OffsetCommitResponse>,
         _ decision: inout GroupDecision
     ) {
         let committer = Committer(
@@ -19,6 +21,7 @@ extension OffsetManager {
         var refusal = memberships.validateCommit(to: request.groupId, by: committer, version: version, at: decision.now) {
             request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
         }
+        if isRestore { refusal = nil }
         if state.mutant == .zombieCommitAccepted, state.image.groups[request.groupId] != nil { refusal = nil }
         if refusal == nil, state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
             refusal = .coordinatorNotAvailable

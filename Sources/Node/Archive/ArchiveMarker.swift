@@ -87,6 +87,9 @@ final class ArchiveMarker: CoreService {
         switch standing {
         case .owned(let epoch): scope = OwnedArchive.Scope(archiveID: store.expected.archiveID, ownerEpoch: epoch)
         case .outdated(let outdated, _, _): scope = outdated
+        // Only a former owner can take the archive back.
+        case .foreign(let owner) where owner.archiveID == store.expected.archiveID:
+            scope = OwnedArchive.Scope(archiveID: owner.archiveID, ownerEpoch: owner.epoch)
         case .unknown, .foreign, .misplaced: return nil
         }
         if let mark, mark.archiveID == scope.archiveID, mark.ownerEpoch == scope.ownerEpoch + 1 {
@@ -100,6 +103,7 @@ final class ArchiveMarker: CoreService {
                 node: MetadataImage.clusterDefaults, [ConfigUpdate(name: setting.name, value: nil)])
             return .commit(newMark(scope.archiveID, scope.ownerEpoch + 1, sequence: 1), also: [removal])
         }
+        if case .foreign = standing { return nil }
         let current = mark?.scope == scope ? mark : nil
         if case .outdated(_, let reason, let isRecorded) = standing {
             guard !isRecorded else { return nil }

@@ -84,7 +84,8 @@ final class ArchiveOwnerWatch: CoreService {
         }
         switch standing {
         case .owned: return isFlushing && check.failure != nil
-        case .foreign, .misplaced: return neededSince != nil
+        case .foreign: return neededSince != nil || !store.expected.archiveID.isEmpty
+        case .misplaced: return neededSince != nil
         case .outdated: return true
         case .unknown where store.expected.usesManifest: return neededSince != nil || !store.expected.archiveID.isEmpty
         case .unknown: return neededSince != nil && !hasAnswer
@@ -165,22 +166,25 @@ final class ArchiveOwnerWatch: CoreService {
         case .foreign where store.expected.archiveID.isEmpty:
             return NodeProblem(
                 .archiveNotOwned, text,
-                remedy: "if this cluster has never used the archive, give it a prefix of its own; "
-                    + "if its topics were restored into that cluster, move the clients there and stop this one")
+                remedy:
+                    "to continue that cluster's topics here, run `martlet archive restore`; otherwise give this cluster a prefix of its own, or stop it"
+            )
         case .foreign:
             return NodeProblem(
-                .archiveNotOwned, text, remedy: "that cluster has restored the topics: move the clients there, and stop this one")
+                .archiveNotOwned, text,
+                remedy: "that cluster has restored the topics: move the clients there and stop this one, or undo the restore with "
+                    + "`martlet archive reclaim` on this one")
         case .misplaced:
             return NodeProblem(
                 .archiveMisplaced, text,
                 remedy: "give every node the same archive settings, or copy the archive to the new location; "
-                    + "to begin a new archive with the records on the nodes, delete the cluster setting \(BrokerConfigs.archiveID.name)")
-        case .outdated(let scope, _, _):
+                    + "to begin a new archive with the records on the nodes, run `martlet archive reclaim`")
+        case .outdated:
             return NodeProblem(
                 .archiveAhead, text,
-                remedy: "if this is a copy of a running cluster, stop it; to get the archive's newer records, restore them into a new "
-                    + "cluster; to discard them and continue from this cluster's state, run "
-                    + "`martlet cluster configure \(BrokerConfigs.archiveTakeoverEpoch.name)=\(scope.ownerEpoch)`")
+                remedy:
+                    "if this is a copy of a running cluster, stop it; to get the archive's newer records, run `martlet archive restore` "
+                    + "on a new cluster; to discard them and continue from this cluster's state, run `martlet archive reclaim`")
         }
     }
 }

@@ -15,6 +15,10 @@ extension LimitKeys {
         The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines \
         are lost.
         """,
+        "limits.archive.heartbeat-interval-ms": """
+        How often the controller writes a heartbeat to the archive. A restore waits for two missed ones before it takes the \
+        archive over.
+        """,
         "limits.archive.keep-inherited-ms": """
         How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can be \
         repeated.

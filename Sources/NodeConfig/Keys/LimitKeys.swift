@@ -33,6 +33,7 @@ package enum LimitKeys {
         "limits.raft.groups-per-turn": .count(\.raft.groupsPerTurn),
         "limits.archive.audit-interval-ms": .duration(\.archive.auditInterval),
         "limits.archive.delay-max-ms": .duration(\.archive.delayMax),
+        "limits.archive.heartbeat-interval-ms": .duration(\.archive.heartbeatInterval),
         "limits.archive.keep-inherited-ms": .duration(\.archive.keepInherited),
         "limits.archive.keep-replaced-ms": .duration(\.archive.keepReplaced),
         "limits.archive.object-bytes-max": .bytes(\.archive.objectBytesMax),

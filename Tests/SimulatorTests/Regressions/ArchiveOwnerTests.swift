@@ -144,7 +144,8 @@ import Testing
         for start in [cluster.upgrade, cluster.restart] {
             try start()
             try cluster.run(for: .seconds(7))
-            #expect(try ArchiveOwner.read(in: cluster.bucket) == nil && cluster.metadata(on: 1)?.featureLevel == .archiveManifest)
+            #expect(
+                try ArchiveOwner.read(in: cluster.bucket) == nil && cluster.metadata(on: 1)?.featureLevel == FeatureLevel.known.upperBound)
         }
         try cluster.configure("archive.takeover.epoch", "0")
         try cluster.awaitManifest(end: 2)

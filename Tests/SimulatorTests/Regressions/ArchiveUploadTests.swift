@@ -77,7 +77,7 @@ import Testing
         #expect(cluster.recordObjects.count == 13)
     }
 
-    @Test func smallObjectsAreMergedAndAnIdleClusterMakesNoRequest() throws {
+    @Test func smallObjectsAreMergedAndAnIdleClusterMakesNoRequestBetweenHeartbeats() throws {
         let cluster = try ScriptedCluster.archiving {
             ($0.objectBytesMax, $0.delayMax, $0.mergeObjectsMin) = (1 << 20, .milliseconds(100), 4)
         }

@@ -22,7 +22,7 @@ import TransactionCoordinator
             (profile.limits.archive.objectBytesMax, profile.limits.archive.delayMax) = (1, interval)
         }
         cluster.world.queue.isCalm = true
-        try cluster.run(until: "the feature level is the newest") { cluster.metadata(on: 1)?.featureLevel == .archiveManifest }
+        try cluster.run(until: "the feature level is the newest") { cluster.metadata(on: 1)?.featureLevel == FeatureLevel.known.upperBound }
         try cluster.createPartition(on: [1], configs: configs)
         try cluster.run(until: "the first recovery point is published") { ends(of: cluster) == [0] }
         return cluster

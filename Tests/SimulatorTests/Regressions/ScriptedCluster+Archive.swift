@@ -36,19 +36,21 @@ extension ScriptedCluster {
     /// objects.
     /// - Parameter isOld: it stays at the feature level of Martlet 0.2.0 until ``upgrade()``.
     static func archiving(
-        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, isOld: Bool = false, adjust: (inout ArchiveLimits) -> Void = { _ in }
+        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, isOld: Bool = false, entriesKept: Int = 0,
+        adjust: (inout ArchiveLimits) -> Void = { _ in }
     ) throws -> ScriptedCluster {
         var limits = ArchiveLimits()
         (limits.objectBytesMax, limits.manifestPageObjects, limits.secondSweepDelay) = (1, 2, .seconds(3))
         (limits.keepInherited, limits.keepReplaced) = (.zero, .zero)
+        limits.heartbeatInterval = .seconds(86_400)
         adjust(&limits)
         let cluster = try ScriptedCluster(nodes: nodes, seed: seed, mutant: mutant) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
-            (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (0, .seconds(1))
+            (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (entriesKept, .seconds(1))
             if isOld { (profile.traffic.carrying, profile.duration) = (.untilUpgrade, .seconds(100_000_000)) }
         }
         cluster.world.queue.isCalm = true
-        let level = isOld ? FeatureLevel.archiveManifest.previous : .archiveManifest
+        let level = isOld ? FeatureLevel.archiveManifest.previous : FeatureLevel.known.upperBound
         try cluster.run(until: "the nodes are ready at their newest feature level") {
             cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true && cluster.metadata(on: $0)?.featureLevel == level }
         }

@@ -40,14 +40,18 @@ struct OffsetCommitHandler: RequestHandler {
             refused = Self.divide(&message, metadata, byID: version >= 10)
         }
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }
-        let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
+        let restore = PendingRestore(in: metadata)
+        let held = restore.map { restore in message.topics.count { restore.holds(metadata.topics[$0.name]) } } ?? 0
+        let isRestore = held == message.topics.count && message.memberId == restore?.memberID
+        guard held == 0 || isRestore else { return request.respond(Self.failure(message, .coordinatorLoadInProgress)) }
+        let client = disconnects.noteMember(isRestore ? "" : message.memberId, of: message.groupId, on: request)
         let asked = message
         // The metadata image is large, so retain it only if the response needs topic ids.
         let named = version >= 10 ? metadata : nil
         // A commit is about as large in the log as on the wire.
         coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
             groups, reply, decision in
-            groups.offsets.commit(asked, version: version, from: client, reply: reply, &decision)
+            groups.offsets.commit(asked, version: version, from: client, isRestore: isRestore, reply: reply, &decision)
         } done: { result in
             var response: OffsetCommitResponse
             switch result {

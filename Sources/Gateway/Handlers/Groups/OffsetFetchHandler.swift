@@ -53,6 +53,9 @@ struct OffsetFetchHandler: RequestHandler {
                     }
                 }
                 group.topics = topics
+                if let restore = PendingRestore(in: metadata), topics.contains(where: { restore.holds(metadata.topics[$0.name]) }) {
+                    return done(Self.failure(group, .coordinatorLoadInProgress, version))
+                }
             }
             let named = group
             coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in

@@ -45,6 +45,9 @@ struct TxnOffsetCommitHandler: RequestHandler {
         }
         known.topics.removeAll(where: \.partitions.isEmpty)
         guard !known.topics.isEmpty else { return fail(.unknownTopicOrPartition) }
+        if let restore = PendingRestore(in: metadata), known.topics.contains(where: { restore.holds(metadata.topics[$0.name]) }) {
+            return fail(.coordinatorLoadInProgress)
+        }
         let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         let commit = known

@@ -9,7 +9,7 @@ package struct ManifestFile: Equatable, Sendable {
         case owner = 1
         case cluster, partition, page, mark
         case recoveryPoint = 8
-        case offsetFileIndex, handover, receipt
+        case offsetFileIndex, handover, receipt, heartbeat
     }
 
     /// Orders the versions of one file. A higher rank wins, and then a higher sequence.

@@ -205,11 +205,11 @@ package final class OwnedArchive: ObjectStore {
         state.withLock { if $0.owner?.epoch == mark.ownerEpoch, $0.owner?.archiveID == mark.archiveID { $0.storedMark = mark } }
     }
 
-    /// Begins the owner epoch of a committed mark, if the one before it belongs to this cluster or to a copy of it. Blocks.
+    /// Begins the owner epoch of a committed mark, unless another cluster has begun it. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package func takeOver(with mark: ArchiveMark) throws {
         let clusterID = expected.clusterID
-        if let owner = try ArchiveOwner.read(in: base), owner.clusterID == clusterID, owner.archiveID == mark.archiveID,
+        if let owner = try ArchiveOwner.read(in: base), owner.archiveID == mark.archiveID,
             owner.epoch + 1 == mark.ownerEpoch
         {
             // The mark comes first. Without it, the other copies would take the new epoch for theirs.

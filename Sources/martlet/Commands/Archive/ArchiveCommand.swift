@@ -20,7 +20,9 @@ struct ArchiveCommand: ParsableCommand {
               martlet archive verify orders
               martlet archive restore --bootstrap new-cluster:9092
             """,
-        subcommands: [ArchiveStatus.self, FlushArchive.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self])
+        subcommands: [
+            ArchiveStatus.self, FlushArchive.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self, ReclaimArchive.self,
+        ])
 }
 
 /// The options that locate the archive.
@@ -118,46 +120,5 @@ struct ListArchive: AsyncParsableCommand {
                 Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt))")
             }
         }
-    }
-}
-
-struct ArchiveProblem: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
-}
-
-extension ArchiveInventory {
-    /// Reads an archive that must not be empty.
-    static func existing(in store: S3Store, ownerEpoch: UInt32? = nil) throws -> ArchiveInventory {
-        let inventory = try ArchiveInventory(reading: store, ownerEpoch: ownerEpoch)
-        guard !inventory.isEmpty else { throw ArchiveProblem("there is no archive at \(store.address): check the bucket and the prefix") }
-        return inventory
-    }
-
-    /// The topics with the given names or ids, each once; all if none is given.
-    func select(_ names: [String], for target: String = "") throws -> [Entry] {
-        guard !names.isEmpty else { return current(for: target) }
-        var seen: Set<String> = []
-        let found = try names.map { name in
-            guard let entry = entry(name, for: target) else { throw ArchiveProblem("the archive has no topic \(name)") }
-            return entry
-        }
-        return found.filter { seen.insert($0.topic.id).inserted }
-    }
-}
-
-extension ArchiveInventory.Entry {
-    func histories(ownerEpoch: UInt32, in store: S3Store) throws -> [ArchivedPartition] {
-        try store.mapConcurrently(Array(0..<topic.partitions)) { partition in
-            try ArchivedPartition(place(partition), ownerEpoch: ownerEpoch, listed: listed[partition] ?? [], in: store)
-        }
-    }
-}
-
-extension ArchivedPartition {
-    func describe(missing offsets: Range<Int64>, of entry: ArchiveInventory.Entry) -> String {
-        "\(entry.topic.name.plain())-\(place.partition): offsets \(offsets.lowerBound) to \(offsets.upperBound - 1) are missing from the archive"
-            + " (\(place.prefix))"
     }
 }

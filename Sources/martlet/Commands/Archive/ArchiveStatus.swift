@@ -32,8 +32,8 @@ struct ArchiveStatus: AsyncParsableCommand {
 
     /// The problems of the archive as a whole, with the state that each gives to the topics. The worst comes first.
     private static let problemStates: [(kind: NodeProblem.Kind, state: String)] = [
-        (.archiveNotOwned, "not owned"), (.archiveMisplaced, "misplaced"), (.archiveAhead, "outdated"), (.archiveIncomplete, "incomplete"),
-        (.recoveryPointStalled, "point overdue"),
+        (.archiveNotOwned, "not owned"), (.archiveMisplaced, "not owned"), (.archiveAhead, "not owned"),
+        (.restoreIncomplete, "incomplete"), (.archiveIncomplete, "incomplete"), (.recoveryPointStalled, "failing"),
     ]
 
     func run() async throws {
@@ -69,8 +69,8 @@ struct ArchiveStatus: AsyncParsableCommand {
             let problems = account.problems.filter { problem in Self.problemStates.contains { $0.kind.rawValue == problem.kind } }
             // A problem that a topic's own trouble explains says nothing about the other topics.
             for problem in problems where !troubles.contains(where: { problem.text.hasPrefix($0) }) { kinds.insert(problem.kind) }
-            let texts = problems.map(\.text)
-            warnings += texts.filter { text in !warnings.contains { $0.contains(text) } }.map { "node \(node): \($0)" }
+            let unsaid = problems.filter { problem in !warnings.contains { $0.contains(problem.text) } }
+            warnings += unsaid.map { "node \(node): \($0.text): \($0.remedy)" }
         }
         var shared: String? = Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state
         if shared == nil, troubles.isEmpty, !warnings.isEmpty { shared = "failing" }

@@ -1,9 +1,6 @@
 import ArgumentParser
 import ClusterTools
-import Environment
 import KafkaClient
-import KafkaMessages
-import KafkaProtocol
 
 struct FlushArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -22,99 +19,14 @@ struct FlushArchive: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
     @Option(help: ArgumentHelp("How long to wait for the uploads.", valueName: "seconds")) var wait: UInt32 = 300
 
-    /// How long uploads may fail without any progress before the command gives up.
-    private static let failureTimeMax: Duration = .seconds(10)
-
-    /// What the nodes have reported so far.
-    private struct Tally {
-        /// The partitions that are not flushed yet, by topic.
-        var missing: [String: Set<Int32>] = [:]
-        var waiting = 0
-        var waitingBytes: Int64 = 0
-        var troubles: [String] = []
-        /// The nodes' reports of objects that are missing from the archive.
-        var losses: [String] = []
-        /// Why a node could not be asked.
-        var silent: [String] = []
-
-        var missingCount: Int { missing.values.reduce(0) { $0 + $1.count } }
-        var isDone: Bool { waiting == 0 && silent.isEmpty && missingCount == 0 }
-
-        /// Whether the two show the same amount of work.
-        func isAsFar(as other: Tally) -> Bool {
-            (missingCount, waiting) == (other.missingCount, other.waiting) && waitingBytes >= other.waitingBytes
-        }
-
-        var shortfall: String {
-            let partitions = missing.sorted { $0.key < $1.key }.flatMap { topic, indexes in indexes.sorted().map { "\(topic)-\($0)" } }
-            let more = partitions.count > 10 ? " and \(partitions.count - 10) more" : ""
-            let what = partitions.isEmpty ? "offsets or settings" : "records of \(partitions.prefix(10).joined(separator: ", "))\(more)"
-            return
-                "\(what) are not archived: \((troubles + silent).first ?? "the uploads did not finish in time, or a Raft group has no leader")"
-        }
-    }
-
     func run() async throws {
-        let (topics, losses) = try await cluster.withClient { client in try await Self.flush(client, within: .seconds(Int64(wait))) }
-        if let loss = losses.first { throw FlushFailure(description: "everything is uploaded, but the archive is incomplete: \(loss)") }
+        let (topics, losses) = try await cluster.withClient { client in try await ClusterFlush.run(client, within: .seconds(Int64(wait))) }
+        if let loss = losses.first {
+            throw ArchiveProblem("everything is uploaded, but the archive is incomplete: \(loss). Run `martlet archive verify`")
+        }
         Console.line(
             topics == 0
                 ? "no topic is archived: tiered storage needs remote.storage.enable=true, and read-only topics upload nothing"
                 : "the archive is up to date with \(topics) topic\(topics == 1 ? "" : "s")")
     }
-
-    /// - Returns: the number of archived topics, and the nodes' reports of missing objects.
-    static func flush(_ client: KafkaClient, within limit: Duration) async throws -> (topics: Int, losses: [String]) {
-        let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + limit)
-        var (tally, lastProgress) = (Tally(), ContinuousClock.now)
-        while true {
-            let before = tally
-            tally = try await Self.poll(id, client, after: before)
-            if tally.isDone { return (tally.missing.count, tally.losses) }
-            let now = ContinuousClock.now
-            if tally.troubles.isEmpty || !tally.isAsFar(as: before) { lastProgress = now }
-            guard now < deadline, now - lastProgress < Self.failureTimeMax else { throw FlushFailure(description: tally.shortfall) }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-    }
-
-    /// Asks every node to begin or continue the flush. A partition stays flushed when its leadership moves.
-    private static func poll(_ id: Int64, _ client: KafkaClient, after before: Tally) async throws -> Tally {
-        var tally = Tally()
-        let request = DescribeClusterRequest.with { ($0.includeNode, $0.archiveFlushId) = (true, id) }
-        let view = try await client.cluster(topics: [])
-        try view.requireDirectListener()
-        for broker in view.brokers {
-            let response: DescribeClusterResponse
-            do throws(KafkaClientError) {
-                response = try await client.connection(to: .node(broker.id)).send(request)
-            } catch {
-                tally.silent.append("node \(broker.id) does not respond: \(error)")
-                continue
-            }
-            guard response.errorCode != .clusterAuthorizationFailed else {
-                throw FlushFailure(description: "this user is not authorized: it needs Alter on the cluster")
-            }
-            guard response.archiveFlushWaiting >= 0 else {
-                throw FlushFailure(description: "node \(broker.id) cannot flush the archive: upgrade it first")
-            }
-            if response.nodeId >= 0, response.nodeId != broker.id {
-                tally.silent.append("the advertised address of node \(broker.id) leads to node \(response.nodeId)")
-            }
-            tally.waiting += Int(response.archiveFlushWaiting)
-            tally.waitingBytes += response.archives.reduce(0) { $0 + $1.waitingBytes }
-            let troubles = response.archives.compactMap(\.trouble) + response.problems.filter { $0.kind == "not_archived" }.map(\.text)
-            tally.troubles += troubles.map { "node \(broker.id): \($0)" }
-            tally.losses += response.problems.filter { $0.kind == NodeProblem.Kind.archiveIncomplete.rawValue }.map(\.text)
-            for topic in response.archiveFlushed {
-                let missing = tally.missing[topic.topic] ?? before.missing[topic.topic] ?? Set(0..<max(0, topic.partitionCount))
-                tally.missing[topic.topic] = missing.subtracting(topic.partitions)
-            }
-        }
-        return tally
-    }
-}
-
-private struct FlushFailure: Error, CustomStringConvertible {
-    let description: String
 }

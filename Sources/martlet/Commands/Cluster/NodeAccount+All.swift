@@ -5,29 +5,8 @@ import KafkaClient
 extension NodeAccount {
     /// Each node's report on itself. Prints a note for each node that is left out.
     static func all(from client: KafkaClient) async throws -> [(node: Int32, account: NodeAccount)] {
-        var accounts: [(node: Int32, account: NodeAccount)] = []
-        let view = try await client.wholeCluster()
-        try view.requireDirectListener()
-        for broker in view.brokers {
-            let account: NodeAccount
-            do throws(KafkaClientError) {
-                account = try await client.connection(to: .node(broker.id)).account()
-            } catch {
-                Console.note("node \(broker.id) does not respond: \(error)")
-                continue
-            }
-            guard account.node != nil else { throw ValidationError("this user is not authorized: it needs Describe on the cluster") }
-            if let other = account.node, other != broker.id {
-                Console.note(
-                    "node \(broker.id) was not asked: its advertised address \(broker.address) leads to node \(other). "
-                        + "Use a listener on which every node advertises its own address")
-                continue
-            }
-            accounts.append((broker.id, account))
+        do { return try await all(from: client) { Console.note($0) } } catch let denial as NotAuthorized {
+            throw ValidationError(denial.description)
         }
-        for node in Set(accounts.flatMap { $0.account.nodeStates.keys }).sorted() where view.broker(node) == nil {
-            Console.note("node \(node) was not asked: it lacks the listener that this command uses")
-        }
-        return accounts
     }
 }

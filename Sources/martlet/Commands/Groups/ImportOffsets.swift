@@ -38,7 +38,7 @@ struct ImportOffsets: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() async throws {
-        let groups = try Self.groups(in: try OffsetLine.readFile(file), named: group)
+        let groups = try Self.groups(in: try OffsetLine.readFile(file, note: Console.note), named: group)
         try await cluster.withClient { client in
             for description in try await client.describeGroups(groups.map(\.name)) {
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")

@@ -181,7 +181,7 @@ struct ResetOffsets: AsyncParsableCommand {
     }
 
     private func fileLines(_ path: String) throws -> [OffsetLine] {
-        let lines = try OffsetLine.readFile(path).filter { $0.group == nil || $0.group == group }
+        let lines = try OffsetLine.readFile(path, note: Console.note).filter { $0.group == nil || $0.group == group }
         if lines.isEmpty { throw KafkaClientError.invalid("\(path) has no offsets for group \(group)") }
         return lines
     }

@@ -1,4 +1,3 @@
-import ClusterTools
 import Environment
 
 /// Parses the tables that `kafka-consumer-groups.sh --describe` and `--reset-offsets` print: one for each group, with messages in between.

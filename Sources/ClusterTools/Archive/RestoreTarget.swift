@@ -1,5 +1,4 @@
 import ClusterMetadata
-import ClusterTools
 import Environment
 import KafkaClient
 import KafkaMessages
@@ -18,16 +17,24 @@ struct RestoreTarget {
     let knowsOwners: Bool
     /// Whether the cluster's feature level allows options in `archive.origin`.
     let takesOriginOptions: Bool
-    private let nodes: [Int32]
+    /// Whether the cluster's feature level lets it record a `PendingRestore`.
+    let holdsConsumers: Bool
+    /// The id of the archive that the cluster uses; empty if it has used none.
+    let archiveID: String
+    /// An earlier run that has not finished.
+    let pending: PendingRestore?
+    let nodes: [Int32]
     /// Whether the cluster reports that the archive is ahead of it.
-    private let isOutdated: Bool
-    private let replicationFactor: Int16?
+    let isOutdated: Bool
+    private let report: (String) -> Void
 
     /// How long the command waits for one topic's partitions to scan their objects.
     private static let patience: Duration = .seconds(3600)
+    /// Longer than a node waits for a store that hangs.
+    private static let checkTimeMax: Duration = .seconds(90)
 
-    init(_ client: KafkaClient, replicationFactor: Int16?) async throws {
-        let (view, accounts) = (try await client.cluster(topics: nil), try await NodeAccount.all(from: client))
+    init(_ client: KafkaClient, report: @escaping (String) -> Void) async throws {
+        let (view, accounts) = (try await client.cluster(topics: nil), try await NodeAccount.all(from: client, note: report))
         guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
         var level = 0
         if let node = accounts.first?.node {
@@ -35,7 +42,11 @@ struct RestoreTarget {
             level = Int(facts["cluster.feature.level"] ?? "") ?? 0
         }
         takesOriginOptions = level >= Int(FeatureLevel.archiveManifest.rawValue)
-        (self.client, self.clusterID, self.replicationFactor) = (client, clusterID, replicationFactor)
+        holdsConsumers = level >= Int(FeatureLevel.restoreInProgress.rawValue)
+        let settings = try await client.nodeConfigs(nil)
+        archiveID = settings.first { $0.name == BrokerConfigs.archiveID.name }?.value ?? ""
+        pending = PendingRestore(settings.first { $0.name == BrokerConfigs.archiveRestore.name }?.value ?? "")
+        (self.client, self.clusterID, self.report) = (client, clusterID, report)
         topics = Dictionary(view.topics.filter { !$0.isInternal }.map { ($0.name, "\($0.id)") }) { first, _ in first }
         nodes = accounts.map(\.node)
         isOutdated = accounts.flatMap(\.account.problems).contains { $0.kind == NodeProblem.Kind.archiveAhead.rawValue }
@@ -50,6 +61,18 @@ struct RestoreTarget {
             }
             return
         }
+        try await requirePlace(address)
+        guard readOnly || archiveID.isEmpty || archiveID == owner?.archiveID else {
+            throw ArchiveProblem("the cluster already owns another archive: restore into a new cluster, or use --read-only")
+        }
+        guard readOnly || !isOutdated else {
+            throw ArchiveProblem(
+                "the archive is ahead of this cluster, and a restore cannot add the newer records to its topics: "
+                    + "restore into a new cluster, or discard them with `martlet archive reclaim`")
+        }
+    }
+
+    func requirePlace(_ address: StoreAddress) async throws {
         for node in nodes {
             guard let configured = try await client.nodeFacts(node)[OwnKey.archive.rawValue] else {
                 throw ArchiveProblem("node \(node) has no archive: set `archive` on every node, and restart the nodes")
@@ -62,14 +85,28 @@ struct RestoreTarget {
                         + "correct whichever is wrong")
             }
         }
-        let used = try await client.nodeConfigs(nil).first { $0.name == BrokerConfigs.archiveID.name }?.value ?? ""
-        guard readOnly || used.isEmpty || used == owner?.archiveID else {
-            throw ArchiveProblem("the cluster already owns another archive: restore into a new cluster, or use --read-only")
-        }
-        guard readOnly || !isOutdated else {
-            throw ArchiveProblem(
-                "the archive is ahead of this cluster, and a restore cannot add the newer records to its topics: "
-                    + "restore into a new cluster, or use --read-only with --as")
+    }
+
+    /// Records that a restore is under way. nil ends it, and lets the consumers in.
+    func record(_ restore: PendingRestore?) async throws {
+        try await client.alterNodeConfigs(nil, [ConfigChange(key: BrokerConfigs.archiveRestore.name, value: restore?.description)])
+    }
+
+    /// Waits until every node holds the consumers back, and has found that it can use the archive.
+    func awaitReadiness() async throws {
+        let end = ContinuousClock.now + Self.checkTimeMax
+        for node in nodes {
+            while true {
+                let problems = try await client.connection(to: .node(node)).account().problems
+                if problems.contains(where: { $0.kind == NodeProblem.Kind.restoreIncomplete.rawValue }) {
+                    guard let problem = problems.first(where: { $0.kind == NodeProblem.Kind.archiveMisplaced.rawValue }) else { break }
+                    throw ArchiveProblem("no topic was restored: node \(node): \(problem.text): \(problem.remedy)")
+                }
+                guard ContinuousClock.now < end else {
+                    throw ArchiveProblem("no topic was restored: node \(node) has not checked the archive in time. Run `martlet doctor`")
+                }
+                try await Task.sleep(for: .milliseconds(50))
+            }
         }
     }
 
@@ -92,10 +129,12 @@ struct RestoreTarget {
 
     /// The values that a new topic gets for the settings that it does not set.
     /// - Parameter name: a topic that does not exist. It is not created.
-    func topicDefaults(probing name: String) async throws -> [String: String] {
+    func topicDefaults(probing name: String, replicationFactor: Int16?) async throws -> (
+        configs: [String: String], replicationFactor: Int16
+    ) {
         let request = CreateTopicsRequest.with {
             $0.validateOnly = true
-            $0.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, 1) }]
+            $0.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, replicationFactor ?? -1) }]
         }
         let result = try await client.retrying { [client] () async throws(KafkaClientError) in
             guard let result = try await client.send(request, to: .controller).topics.first else { throw .invalid("the response is empty") }
@@ -103,10 +142,11 @@ struct RestoreTarget {
             guard code.isNone else { throw .refused(code, about: "topic \(name)", detail: result.errorMessage) }
             return result
         }
-        return Dictionary((result.configs ?? []).compactMap { config in config.value.map { (config.name, $0) } }) { $1 }
+        let configs = Dictionary((result.configs ?? []).compactMap { config in config.value.map { (config.name, $0) } }) { $1 }
+        return (configs, result.replicationFactor)
     }
 
-    func create(_ topic: PlannedTopic, configs: [String: String], validateOnly: Bool) async throws {
+    func create(_ topic: PlannedTopic, configs: [String: String], replicationFactor: Int16, validateOnly: Bool) async throws {
         let new = NewTopic(
             name: topic.name, partitions: topic.restore.partitionCount, replicationFactor: replicationFactor,
             configs: configs.sorted { $0.key < $1.key }.map { ConfigChange(key: $0.key, value: $0.value) })
@@ -150,7 +190,7 @@ struct RestoreTarget {
             }
             guard failure.isRetriable else { throw failure }
             // The client has retried for its whole timeout, so this is no passing error.
-            let trouble = try await NodeAccount.all(from: client).flatMap(\.account.archives).first {
+            let trouble = try await NodeAccount.all(from: client, note: report).flatMap(\.account.archives).first {
                 $0.topic == topic && $0.trouble != nil
             }?.trouble
             guard trouble == nil, ContinuousClock.now < end else {

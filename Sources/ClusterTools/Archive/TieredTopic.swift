@@ -1,18 +1,20 @@
 import ClusterMetadata
-import KafkaClient
+package import KafkaClient
 import KafkaMessages
 
 /// A topic with tiered storage.
-struct TieredTopic {
-    var name: String
+package struct TieredTopic {
+    package var name: String
+    var origin: ArchiveOrigin?
+
     /// It is a rehearsal, and uploads nothing.
-    var isReadOnly: Bool
+    package var isReadOnly: Bool { origin?.isReadOnly == true }
 
     /// Topics whose settings are read with one request.
     private static let topicsPerRequestMax = 1000
 
     /// Those among the topics whose settings this user may read.
-    static func all(_ client: KafkaClient) async throws -> [TieredTopic] {
+    package static func all(_ client: KafkaClient) async throws -> [TieredTopic] {
         let (setting, origin) = (TopicConfigs.remoteStorageEnable.name, TopicConfigs.archiveOrigin.name)
         let names = try await client.cluster(topics: nil).topics.map(\.name)
         var found: [TieredTopic] = []
@@ -23,8 +25,8 @@ struct TieredTopic {
             }
             for result in try await client.send(request, to: .any).results {
                 guard result.configs.contains(where: { $0.name == setting && $0.value == "true" }) else { continue }
-                let isReadOnly = result.configs.contains { $0.name == origin && ArchiveOrigin($0.value ?? "")?.isReadOnly == true }
-                found.append(TieredTopic(name: result.resourceName, isReadOnly: isReadOnly))
+                let text: String? = result.configs.first { $0.name == origin }?.value
+                found.append(TieredTopic(name: result.resourceName, origin: ArchiveOrigin(text ?? "")))
             }
         }
         return found

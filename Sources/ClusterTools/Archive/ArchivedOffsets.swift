@@ -1,12 +1,11 @@
-import ClusterMetadata
-import ClusterTools
-import Environment
+package import ClusterMetadata
+package import Environment
 import GroupCoordinator
 import NIOCore
 import RecordLog
 
 /// The groups' offsets in an archive: in its recovery points, in its handover, and in the groups' files.
-struct ArchivedOffsets {
+package struct ArchivedOffsets {
     private struct File {
         /// Whether the present owner's index names it. Otherwise an earlier cluster may have left it.
         var isIndexed: Bool
@@ -25,7 +24,7 @@ struct ArchivedOffsets {
 
     /// Blocks.
     /// - Parameter readsFiles: false if only ``Handover/TopicOffsets/atPoint`` is needed.
-    init(_ inventory: ArchiveInventory, readsFiles: Bool, in store: any ObjectStore) throws {
+    package init(_ inventory: ArchiveInventory, readsFiles: Bool, in store: any ObjectStore) throws {
         self.inventory = inventory
         // A later owner has replaced the files. Only an archive of Martlet 0.2.0 has no recovery point to use instead.
         guard readsFiles, inventory.source == inventory.owner || inventory.source == nil else { return }
@@ -71,7 +70,7 @@ struct ArchivedOffsets {
     }
 
     /// - Parameter excluded: a cluster whose current recovery point does not count.
-    func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
+    package func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
         let (topic, handover) = (entry.topic, inventory.handover)
         let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.source?.clusterID)
         var found = saved ?? Handover.TopicOffsets()

@@ -1,59 +1,62 @@
 import ClusterMetadata
-import ClusterTools
 import Environment
 import Foundation
 import RecordLog
 
 /// Tells to which point a restore goes back, and what it drops.
-struct RestoreReport {
+package struct RestoreReport {
     let plan: [PlannedTopic]
     let inventory: ArchiveInventory
     let isLatest: Bool
+    let report: (String) -> Void
 
     func show(restoresAll: Bool) {
         let new = plan.filter { $0.state == .new && $0.usesArchive }
-        for time in Set(new.compactMap(\.restore.point?.takenAt)).sorted() { Console.line("recovery point: \(Self.describe(time: time))") }
+        for time in Set(new.compactMap(\.restore.point?.takenAt)).sorted() { report("recovery point: \(Self.describe(time: time))") }
         let whole = new.filter { $0.restore.point == nil }.map { $0.name.plain() }
         if !whole.isEmpty {
             let names = whole.prefix(5).joined(separator: ", ") + (whole.count > 5 ? " and \(whole.count - 5) more" : "")
-            Console.line(
+            report(
                 "\(isLatest ? "--latest ignores the" : "there is no") recovery point for \(names): "
                     + "transactions may be incomplete, and groups may be past records whose output is lost")
         }
         for topic in new { showLosses(of: topic) }
+        if new.contains(where: { $0.restore.parts.contains { $0.cut != nil } }) {
+            report("--latest would keep those records, but transactions could then be incomplete")
+        }
         guard restoresAll else { return }
         let chosen = Set(plan.map(\.restore.entry.topic.id))
         for entry in inventory.entries where entry.topic.isArchived && !chosen.contains(entry.topic.id) {
             let why = entry.standing == .deleted ? "it was deleted" : "another topic has its name"
-            Console.line(
+            report(
                 "\(entry.topic.name.plain()) with the id \(entry.topic.id) is left out, because \(why). To restore it, name its id")
         }
     }
 
     private func showLosses(of topic: PlannedTopic) {
-        for gap in topic.gaps { Console.line(gap) }
+        for gap in topic.gaps { report(gap) }
         for part in topic.restore.parts {
             let name = "\(topic.restore.entry.topic.name.plain())-\(part.history.place.partition)"
-            if part.skipped > 0 { Console.line("\(name): --skip-gaps drops \(part.skipped) further offsets") }
+            if part.skipped > 0 { report("\(name): skipping the gaps drops \(part.skipped) further offsets") }
             if let cut = part.cut {
-                Console.line(
+                report(
                     "\(name): offsets \(cut) to \(part.history.endOffset - 1) are dropped, "
                         + "from the first transaction that committed after the recovery point")
             }
             let listed = topic.restore.entry.listed[part.history.place.partition] ?? []
             if part.cut == nil, part.missing.isEmpty, let end = listed.map(\.endOffset).max(), end > part.history.endOffset {
-                Console.line(
+                report(
                     "\(name): offsets \(part.history.endOffset) to \(end - 1) are dropped, "
                         + "because the manifest does not name their objects")
             }
             if !part.history.hasManifest, !topic.restore.entry.isUndescribed {
-                Console.line("\(name) has no manifest, so it gets the \(part.history.objects.count) objects that the store lists")
+                report("\(name) has no manifest, so it gets the \(part.history.objects.count) objects that the store lists")
             }
         }
     }
 
     /// For example `2026-03-01T12:00:00Z, 4 min ago`.
-    static func describe(time milliseconds: Int64) -> String {
+    package static func describe(time milliseconds: Int64) -> String {
         let date = Date(timeIntervalSince1970: Double(milliseconds) / 1000)
         let seconds = Int64(max(0, min(-date.timeIntervalSinceNow, 1e15)))
         let age =

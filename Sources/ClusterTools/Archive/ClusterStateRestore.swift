@@ -1,7 +1,6 @@
 import Authentication
 import Authorization
 import ClusterMetadata
-import ClusterTools
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -13,6 +12,7 @@ struct ClusterStateRestore {
     let manifest: ClusterManifest
     let client: KafkaClient
     let isDryRun: Bool
+    let report: (String) -> Void
 
     /// A failure to restore the ACLs begins with this.
     static let rulesLabel = "ACLs"
@@ -29,7 +29,7 @@ struct ClusterStateRestore {
             guard isAny else { return }
             do {
                 let count = try await body()
-                Console.line("\(what): \(count) \(isDryRun ? "would be restored" : "restored")")
+                report("\(what): \(count) \(isDryRun ? "would be restored" : "restored")")
             } catch {
                 failures.append("\(what): \(error)")
             }
@@ -50,7 +50,7 @@ struct ClusterStateRestore {
             let left = changes.map(\.key).filter { $0.hasPrefix("log.") }
             changes.removeAll { left.contains($0.key) }
             if !left.isEmpty {
-                Console.line("not restored, because they would apply to this cluster's own topics: \(left.joined(separator: ", "))")
+                report("not restored, because they would apply to this cluster's own topics: \(left.joined(separator: ", "))")
             }
         }
         if !isDryRun, !changes.isEmpty {
@@ -91,7 +91,7 @@ struct ClusterStateRestore {
     private func restoreCredentials() async throws -> Int {
         let known = Dictionary(try await client.users().map { user in (user.name, user.mechanisms.map { $0.0 }) }) { first, _ in first }
         for item in manifest.credentials where known[item.user]?.contains(item.mechanism) == false {
-            Console.line(
+            report(
                 "user \(item.user.plain()) exists, so it does not get its archived \(item.mechanism.name) credential: "
                     + "set its password with `martlet users set` if it needs that mechanism")
         }

@@ -1,10 +1,10 @@
-import KafkaClient
+package import KafkaClient
 import NodeConfig
 
 /// A committed offset in a file: as a line of JSON, or of the CSV that Kafka's own tool (`kafka-consumer-groups --export`) writes:
 /// `topic,partition,offset`, or `group,topic,partition,offset` for several groups.
-struct OffsetLine: Codable, Equatable {
-    enum Format: String, CaseIterable {
+package struct OffsetLine: Codable, Equatable {
+    package enum Format: String, CaseIterable {
         case json, csv
     }
 
@@ -17,20 +17,28 @@ struct OffsetLine: Codable, Equatable {
     }
 
     /// Nil in CSV of a single group.
-    var group: String?
-    var topic: String
-    var partition: Int32
-    var offset: Int64
+    package var group: String?
+    package var topic: String
+    package var partition: Int32
+    package var offset: Int64
     /// Informational only. An import ignores it, because another cluster has other epochs.
-    var leaderEpoch: Int32?
-    var metadata: String?
+    package var leaderEpoch: Int32?
+    package var metadata: String?
     /// The id of the cluster that the offset was exported from. It tells an import whether to translate the offset.
-    var cluster: String?
+    package var cluster: String?
 
-    var place: TopicPartition { TopicPartition(topic, partition) }
+    package init(
+        group: String? = nil, topic: String, partition: Int32, offset: Int64, leaderEpoch: Int32? = nil, metadata: String? = nil,
+        cluster: String? = nil
+    ) {
+        (self.group, self.topic, self.partition, self.offset) = (group, topic, partition, offset)
+        (self.leaderEpoch, self.metadata, self.cluster) = (leaderEpoch, metadata, cluster)
+    }
+
+    package var place: TopicPartition { TopicPartition(topic, partition) }
 
     /// As Kafka's tool writes it: no header, quotes only where needed.
-    var csv: String {
+    package var csv: String {
         ([group, topic].compactMap { $0 }.map(Self.quoted) + ["\(partition)", "\(offset)"]).joined(separator: ",")
     }
 
@@ -38,10 +46,10 @@ struct OffsetLine: Codable, Equatable {
     private static let fileBytesMax = 64 << 20
 
     /// Reads the offsets in a file that was named on the command line. `-` is standard input.
-    static func readFile(_ path: String) throws -> [OffsetLine] {
+    package static func readFile(_ path: String, note: (String) -> Void) throws -> [OffsetLine] {
         do {
             let text = try path == "-" ? TextFile.readStandardInput(bytesMax: fileBytesMax) : TextFile.read(path, bytesMax: fileBytesMax)
-            return try read(text, note: Console.note)
+            return try read(text, note: note)
         } catch let problem as FileProblem {
             throw KafkaClientError.invalid("cannot read \(path): \(problem)")
         } catch let malformed as Malformed {

@@ -1,5 +1,4 @@
 import ClusterMetadata
-import ClusterTools
 import Environment
 import RecordLog
 
@@ -64,9 +63,10 @@ struct RestoreContent {
         }
         guard !options.isLatest else { return found }
         if let loss = inventory.point(for: entry.topic, excluding: options.excludedCluster).loss { return found + [loss] }
+        let readable = parts.filter { $0.missing.isEmpty || options.skipsGaps }
         // Records alone are consistent wherever they end.
         if isDescribed, !TopicConfigs.remoteLogCopyDisable.value(in: entry.topic.configs),
-            try !offsets.newest.isEmpty || parts.contains(where: { try $0.history.hasTransactions(in: store) })
+            try !offsets.newest.isEmpty || readable.contains(where: { try $0.history.hasTransactions(in: store) })
         {
             found.append("\(name) has transactions or committed offsets, but no recovery point covers it yet")
         }

@@ -1,0 +1,55 @@
+package import Environment
+import RecordLog
+
+/// A restore that has begun and not finished: the cluster setting `archive.restore`, as `ID:ARCHIVE-ID:read` or `ID:ARCHIVE-ID:write`.
+///
+/// Its topics have its id in `archive.origin`, so deleting the setting releases them all at once. Since `FeatureLevel.restoreInProgress`.
+package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
+    package var id: UInt32
+    /// Empty for an archive of Martlet 0.2.0.
+    package var archiveID: String
+    package var isReadOnly: Bool
+
+    package init(id: UInt32, archiveID: String, isReadOnly: Bool) {
+        (self.id, self.archiveID, self.isReadOnly) = (id, archiveID, isReadOnly)
+    }
+
+    /// - Returns: nil if the text is malformed.
+    package init?(_ text: String) {
+        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count == 3, let id = UInt32(parts[0]) else { return nil }
+        self.init(id: id, archiveID: String(parts[1]), isReadOnly: parts[2] == "read")
+    }
+
+    /// - Returns: nil if no restore is pending.
+    package init?(in image: MetadataImage) {
+        guard let configs = image.brokerConfigs[MetadataImage.clusterDefaults] else { return nil }
+        let text = BrokerConfigs.archiveRestore.value(in: configs)
+        guard !text.isEmpty else { return nil }
+        self.init(text)
+    }
+
+    package var description: String { "\(id):\(archiveID):\(isReadOnly ? "read" : "write")" }
+
+    /// The member id with which the restore commits offsets. It is no secret: the commit needs the usual ACLs.
+    package var memberID: String { "martlet-restore-\(id)" }
+
+    /// Whether consumers must wait for a topic's offsets. That includes a topic that does not exist, because the restore may create it.
+    package func holds(_ topic: TopicRecord?) -> Bool {
+        topic.map { TopicConfigs.archiveOrigin.value(in: $0.configs).hasSuffix(":restore=\(id)") } ?? true
+    }
+
+    /// Checks that a node sees the archive that the command sees, and may use it. Blocks.
+    /// - Returns: nil if it does.
+    package func obstacle(in store: any ObjectStore) -> String? {
+        do {
+            let hasObjects = try !store.list("topics/", after: nil).isEmpty
+            let isSame = archiveID.isEmpty ? hasObjects : try ArchiveOwner.read(in: store)?.archiveID == archiveID
+            guard isSame else { return "its endpoint, bucket and prefix do not hold that archive" }
+            if !isReadOnly { try store.createReadme() }
+            return nil
+        } catch {
+            return error as? ObjectStoreError == .exists ? nil : "\(error)"
+        }
+    }
+}
