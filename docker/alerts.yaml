@@ -35,6 +35,14 @@ groups:
           summary: "The disk of node {{ $labels.affected_node }} is full, and the node rejects records."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletStalled
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"writes_stalled|replica_stalled|transaction_stalled|out_of_files"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Work on node {{ $labels.affected_node }} makes no progress ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletDamagedData
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="damaged_data"}) > 0
         labels: { severity: critical }
@@ -175,6 +183,7 @@ groups:
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
+            kind!~"writes_stalled|replica_stalled|transaction_stalled|out_of_files",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",

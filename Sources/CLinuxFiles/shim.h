@@ -7,3 +7,5 @@ static const unsigned int martlet_write_and_wait = 7;
 static const int martlet_set_lease = 1024;
 
 int sync_file_range(int file, long long offset, long long count, unsigned int flags);
+
+int syncfs(int file);

@@ -54,8 +54,8 @@ package struct HealthProblem: Sendable, Equatable {
         /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that
         /// the problem names. For a group in `Assigning`, read the coordinator's log.
         package static let rebalanceStuck = Kind("rebalance_stuck")
-        /// Unavailable: Less than 2 MiB is free above the reserve. The node rejects records and offset commits, so writes to the partitions
-        /// that it leads fail. Remedy: Enlarge the disk, delete topics or shorten their retention.
+        /// Unavailable: Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has
+        /// space. Remedy: Enlarge the disk, delete topics or shorten their retention.
         package static let diskFull = Kind("disk_full")
         /// Warning: New partitions, consumer groups, group settings, ACLs, users, quotas or delegation tokens are rejected. Or a node has
         /// rejected a connection in the last minute because of `max.connections` or the open file limit, or a request because of a shared
@@ -87,9 +87,10 @@ package struct HealthProblem: Sendable, Equatable {
         /// authentication. Remedy: Use a named super user.
         package static let anonymousSuperUser = Kind("anonymous_super_user")
 
-        /// Whether the node's disk is full, slow or damaged. The cluster cannot rely on such a node while another is stopped.
+        /// Whether the node's disk is full, slow, stalled or damaged. The cluster cannot rely on such a node while another is stopped.
         package var isDiskProblem: Bool {
-            self == Kind.diskFull || name == NodeProblem.Kind.slowDisk.rawValue || name == NodeProblem.Kind.damagedData.rawValue
+            self == Kind.diskFull
+                || [NodeProblem.Kind.slowDisk, .damagedData, .outOfFiles, .replicaStalled].contains { $0.rawValue == name }
         }
 
         /// Whether the node leaves the archive alone, because it is not its cluster's.

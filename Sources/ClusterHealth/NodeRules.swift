@@ -94,7 +94,7 @@ struct NodeRules {
         if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
         // The cure is to restart further nodes, so a script that upgrades them must not wait for it.
         if problem.kind == .listenerWaiting { severity = .warning }
-        if problem.kind == .diskFull { severity = .unavailable }
+        if problem.kind == .diskFull || problem.kind.name == NodeProblem.Kind.writesStalled.rawValue { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }
 

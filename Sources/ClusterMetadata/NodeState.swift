@@ -1,4 +1,5 @@
 package import Environment
+import Replication
 
 /// The state that an operator assigns to a node with the setting `node.state`.
 package enum NodeState: String, CaseIterable, Sendable {

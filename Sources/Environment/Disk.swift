@@ -17,7 +17,7 @@ public protocol Disk: Sendable {
     func remove(_ path: String) throws(DiskError)
     /// Atomically renames `from` to `to`, replacing any existing file.
     func rename(_ from: String, to: String) throws(DiskError)
-    /// Makes a directory's entries durable.
+    /// Makes a directory's entries durable. It works without a free file descriptor.
     func syncDirectory(_ path: String) throws(DiskError)
     /// Bytes that can still be written.
     func freeBytes() throws(DiskError) -> Int64
@@ -26,6 +26,8 @@ public protocol Disk: Sendable {
     /// Whether files in the directory can be overwritten when the disk is full. False on a copy-on-write file system, unless copy-on-write
     /// can be disabled for new files in the directory. In that case this call disables it.
     func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool
+    /// The newest failure since the last call to open or create a file for lack of a descriptor, an inode or space. Does not block.
+    func takeShortage() -> DiskError?
 }
 
 public enum OpenMode: Sendable {
@@ -88,6 +90,9 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
         self.path = path
     }
 
+    /// Space, inodes or descriptors have run out. Nothing is damaged, and the call can be retried.
+    public var isShortage: Bool { kind == .noSpace || kind == .tooManyFiles }
+
     /// The device could not return stored bytes.
     public var isReadFailure: Bool { if case .io = kind { operation == "read" } else { false } }
 
@@ -103,6 +108,9 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
 }
 
 extension Disk {
+    /// For a disk that does not record its failures.
+    public func takeShortage() -> DiskError? { nil }
+
     /// Syncs a directory and all of its ancestors up to the data directory.
     public func syncPath(_ directory: String) throws(DiskError) {
         var path = directory[...]

@@ -7,6 +7,17 @@ public struct NodeProblem: Sendable, Equatable {
         /// Degraded: A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful
         /// stop waits for the disk; SIGKILL is safe.
         case slowDisk = "slow_disk"
+        /// Degraded: A node has run out of file descriptors or inodes. Reads and writes that need another file wait, and other nodes lead.
+        /// Remedy: Raise the open file limit, or free inodes.
+        case outOfFiles = "out_of_files"
+        /// Unavailable: Writes have waited or been rejected for 10 s, or a core has been blocked for 30 s.
+        /// Remedy: Check the disks and the network that the problem names.
+        case writesStalled = "writes_stalled"
+        /// Degraded: A follower has been unable to apply committed records for 10 s. Remedy: Check the node's log and its disk.
+        case replicaStalled = "replica_stalled"
+        /// Degraded: A transaction is still open 30 s after it should have ended, so `read_committed` consumers wait.
+        /// Remedy: Fix unavailable partitions and coordinators, or run `martlet transactions abort`.
+        case transactionStalled = "transaction_stalled"
         /// Degraded: A node has found damaged data on its disk. Remedy: Wait for the repair, and replace the disk if this recurs. If no
         /// copy is intact, follow the advice in the message.
         case damagedData = "damaged_data"

@@ -64,7 +64,7 @@ enum DiskProbe {
             try page.withUnsafeBufferPointer { (page) throws(DiskError) in try file.write(at: 0, [UnsafeRawBufferPointer(page)]) }
             try file.sync()
         } catch {
-            guard error.kind == .noSpace || error.kind == .tooManyFiles else { throw error }
+            guard error.isShortage else { throw error }
             isWritten = false
         }
         if try disk.exists(path) { try disk.remove(path) }

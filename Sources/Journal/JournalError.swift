@@ -4,6 +4,8 @@ public import Environment
 public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
     /// A disk operation failed. The text names the operation, the path and the cause.
     case disk(String)
+    /// Like `disk`, because the process has no free file descriptor.
+    case tooManyFiles(String)
     /// Bytes are corrupt although later flushes prove that they were durable. Opening would lose acknowledged entries.
     case damaged(file: String, offset: Int64, reason: String)
     /// A required segment file is missing.
@@ -19,11 +21,11 @@ public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
     /// An earlier write or sync failed, and the journal accepts no more batches.
     case stopped(reason: String)
 
-    init(_ error: DiskError) { self = .disk(error.description) }
+    init(_ error: DiskError) { self = error.kind == .tooManyFiles ? .tooManyFiles(error.description) : .disk(error.description) }
 
     public var description: String {
         switch self {
-        case .disk(let text): text
+        case .disk(let text), .tooManyFiles(let text): text
         case .damaged(let file, let offset, let reason):
             """
             \(file): damaged at offset \(offset) (\(reason)), in data that was known to be durable. Acknowledged entries may be lost, so \

@@ -32,6 +32,8 @@ package final class Node: Sendable {
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
     let elections: ElectionLog
+    /// What all cores have transferred under Kafka's replication throttles.
+    let throttled = (sent: ByteDebt(), fetched: ByteDebt())
     /// The node's current health problems.
     package let problems = NodeProblems()
     /// Checks that the advertised addresses reach their nodes.
@@ -201,6 +203,9 @@ package final class Node: Sendable {
     }
 
     func noteRegistered() { progress.withLock { $0.isRegistered = true } }
+
+    /// Whether any core has entries that it cannot write.
+    var waitsForSpace: Bool { progress.withLock { !$0.coresWithoutSpace.isEmpty } }
 
     func note(waitsForSpace: Bool, on core: Int) {
         progress.withLock { progress in

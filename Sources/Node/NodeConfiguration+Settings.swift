@@ -23,6 +23,7 @@ extension Limits {
         adopt(BrokerConfigs.maxIncrementalFetchSessionCacheSlots, into: &fetchSessionsMax)
         adopt(BrokerConfigs.maxRequestPartitionSizeLimit, into: &metadata.describedPartitionsMax)
         adopt(BrokerConfigs.logRetentionCheckInterval, into: &recordLog.retentionInterval)
+        if let lag = settings.explicit(BrokerConfigs.replicaLagTimeMax) { raft.lagTimeMax = max(.seconds(1), lag) }
         if let idle = settings.explicit(BrokerConfigs.connectionsMaxIdle) { connections.idleMax = idle < .zero ? nil : idle }
         if let overrides = settings.explicit(BrokerConfigs.maxConnectionsPerIPOverrides) {
             connections.connectionsOfAddressMax = Dictionary(

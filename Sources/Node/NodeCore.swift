@@ -14,6 +14,7 @@ package final class NodeCore: CoreBody {
     // The services that are also called outside their turn, for example by jobs from the core's inbox.
     let partitions: PartitionHost
     let coordinators: CoordinatorHost
+    let leftovers: LeftoverCleaner
     let publisher: TopicPublisher
     let selfRepair: SelfRepair
     let recoverySteps: RecoverySteps
@@ -36,7 +37,7 @@ package final class NodeCore: CoreBody {
         opener = ReplicaOpener(context)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = PartitionFeatures()
-        let leftovers = LeftoverCleaner(context, at: now)
+        leftovers = LeftoverCleaner(context, at: now)
         let archive = ArchiveUploader(context, features: features)
         let store = node.gateway.archive.store
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
@@ -57,6 +58,8 @@ package final class NodeCore: CoreBody {
             // Before replication, which then handles their proposals and checkpoints in the same turn.
             isHome ? PeerAddressUpdater(node) : nil,
             isHome ? SecurityLog(node) : nil,
+            LeaderRankUpdater(context),
+            ThrottleUpdater(context),
             partitions,
             isHome ? MetadataCheckpointer(context.replication) : nil,
             isHome ? JournalEraser(node, at: now) : nil,
@@ -83,6 +86,7 @@ package final class NodeCore: CoreBody {
             LogRetention(context, features: features, at: now),
             LogCompactor(context, features: features, at: now),
             selfRepair,
+            try DamageLedger(context, repairs: selfRepair.segments),
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
             isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,
             isHome ? store.map { OwnerHeartbeatWriter(context, store: $0) } : nil,
@@ -97,6 +101,7 @@ package final class NodeCore: CoreBody {
             MemoryReporter(context),
             isHome ? FirstUserLog(node) : nil,
             HealthWatch(context),
+            StallReporter(context),
             FullDiskReporter(context),
         ])
 

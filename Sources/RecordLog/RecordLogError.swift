@@ -2,7 +2,7 @@ package import Environment
 
 /// An error of a partition's log.
 package enum RecordLogError: Error, Sendable {
-    /// A disk operation failed. The log is unchanged. A retry is useful only if ``isDiskFull``.
+    /// A disk operation failed. The log is unchanged. A retry is useful only if ``isShortage``.
     case disk(DiskError)
     /// The offset is outside the log (wire: OFFSET_OUT_OF_RANGE).
     case offsetOutOfRange(Int64, start: Int64, end: Int64)
@@ -20,6 +20,11 @@ package enum RecordLogError: Error, Sendable {
     case manifestUnsupported(file: String, reason: String)
     /// The manifest is missing or outdated, and the journal no longer has the entries needed to rebuild the log.
     case notReplayable(directory: String, needs: UInt64, journalBegins: UInt64)
+
+    /// See ``DiskError/isShortage``.
+    package var isShortage: Bool {
+        if case .disk(let error) = self { error.isShortage } else { false }
+    }
 
     /// The disk is full. The call can be retried once space has been freed.
     package var isDiskFull: Bool {

@@ -33,6 +33,8 @@ public final class Replica {
     private(set) var leaderlessSince: Instant?
     /// The proposal that is sampled for commit latency, and when it was proposed. Only one is sampled at a time.
     private var timed: (index: LogIndex, since: Instant)?
+    /// Nil unless the ``ProgressWatch`` has the replica on its list.
+    var waits: ReplicaWaits?
     /// The role last reported to the state machine.
     var announcedRole = GroupRole.follower(leader: nil)
     /// The node that transferred the leadership to this one, and when.
@@ -89,10 +91,10 @@ public final class Replica {
     public var members: [ReplicaStatus] { peek { $0.replicas } }
     /// The other voters that are in sync and have healthy disks. Empty unless this replica is the leader.
     public var membersInSync: [ReplicaStatus] {
-        raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && !core.slowDisks.slow.contains($0.id.node) }
+        raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && core.ranking.sick[$0.id.node] == nil }
     }
-    /// Whether this node's disk is much slower than those of the other nodes.
-    public var hasSlowDisk: Bool { core.slowDisks.slow.contains(node) }
+    /// Whether this node's disk is much slower than those of the other nodes, or cannot be written.
+    public var hasSickDisk: Bool { core.ranking.sick[node] != nil }
     /// Whether the journal has committed entries that a checkpoint, now or later, will release.
     public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty }
     /// Whether the last checkpoint includes the whole log.
@@ -109,7 +111,10 @@ public final class Replica {
     /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
     /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.
     public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false) throws(ProposalRefused) -> LogIndex {
-        guard onFullDisk || core.hasSpace(for: payload.readableBytes) else { throw .diskFull }
+        guard onFullDisk || core.hasSpace(for: payload.readableBytes) else {
+            core.progress.noteRejected(by: self)
+            throw .diskFull
+        }
         guard core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) {
             let index = try raft.propose(payload)
@@ -186,6 +191,13 @@ public enum ProposalRefused: Error, Sendable {
 }
 
 extension Replica {
+    /// Lets the core own a callback, so that a queue which the callback refers to can hold it without a reference cycle.
+    /// - Returns: a function that runs the callback once.
+    public func ownedByCore(_ callback: @escaping () -> Void) -> () -> Void {
+        let ticket = core.reads.issue { (_: Bool) in callback() }
+        return { [unowned core] in core.reads.redeem(ticket)?(true) }
+    }
+
     /// Runs blocking disk work on a worker thread, by default the one for reads. `done` receives the result on this core, even if the
     /// replica has been removed by then. The partition may have changed in any way meanwhile.
     public func offCore<Value: Sendable>(

@@ -1,4 +1,5 @@
 import Environment
+import Journal
 import NIOCore
 import Raft
 
@@ -11,12 +12,36 @@ extension ReplicationCore {
         return !entryMemory.isFull
     }
 
+    func adaptToSickDisk(_ replica: Replica) {
+        if !ranking.sick.isEmpty { LeaderChoice(self).adapt(replica) }
+    }
+
+    /// Whether the journal has space for an entry of this size. Check before proposing: an entry in the log must reach the disk.
+    func hasSpace(for bytes: Int) -> Bool {
+        if !submissions.isBlocked, journal.hasSpace(for: bytes) {
+            if warnedOfFullDisk { environment.log(.info, "the disk has space again: records are accepted") }
+            warnedOfFullDisk = false
+            return true
+        }
+        if !warnedOfFullDisk {
+            environment.log(
+                .error,
+                "free disk space is below the reserve: records are rejected until there is space (delete records or topics, or shorten retention)"
+            )
+        }
+        warnedOfFullDisk = true
+        return false
+    }
+
     /// Whether the disk is above its reserve, so that records are accepted.
     public var hasSpaceForRecords: Bool { hasSpace(for: 0) }
 
     /// Whether there is space to journal a leader's entries. Metadata entries are always accepted, because deleting a topic needs them.
-    func takes(_ entries: [LogEntry], of group: RaftGroupID) -> Bool {
+    func takes(_ entries: [LogEntry], of replica: Replica) -> Bool {
+        let group = replica.group
         if group == .metadata || entries.isEmpty { return true }
+        // Entries that cannot be applied stay in memory.
+        if replica.hasToldOfStall, !replica.stalled.isEmpty, !hasMemory(for: replica) { return false }
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
         return group.isPartition ? hasSpace(for: bytes) : hasSpaceForSmall(bytes)
     }

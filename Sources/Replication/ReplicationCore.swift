@@ -20,8 +20,10 @@ public final class ReplicationCore {
     var presence: Presence
     /// Incremented whenever `presence` changes.
     public internal(set) var presenceVersion = 0
-    /// Set by ``SlowDiskAvoidance``.
+    /// Set by ``LeaderChoice``.
     var slowDisks = SlowDisks()
+    var ranking = LeaderRanking()
+    public let progress = ProgressWatch()
     /// Groups that were removed from this core, but whose files still exist.
     public private(set) var leaving: Set<RaftGroupID> = []
     /// Replicas that cannot be opened until they are repaired, with the last entry that the journal has of each.
@@ -35,7 +37,7 @@ public final class ReplicationCore {
     let limits: Limits
     let mutant: Mutant?
     let voter: VoterID
-    private let journal: Journal
+    let journal: Journal
     private let peers: any PeerLinks
     private var random: SeededRandom
 
@@ -59,8 +61,7 @@ public final class ReplicationCore {
     var wantsFetchRound = false
     /// The counter that numbers snapshot requests and fetches.
     var nextRequestNumber: UInt64 = 0
-    /// The earliest time for the next request for snapshot records. This limits their rate.
-    var nextPiece = Instant.origin
+    public let throttle: CatchUpThrottle
     var heads: SnapshotHeads
     /// The number of disk reads in progress for snapshots that other nodes fetch.
     var snapshotReads = 0
@@ -74,7 +75,7 @@ public final class ReplicationCore {
     /// How long to wait before retrying on a full disk.
     static let stallRetry: Duration = .milliseconds(200)
     private var stalledUntil: Instant?
-    private var warnedOfFullDisk = false
+    var warnedOfFullDisk = false
     /// True while the current turn has yet to process the dirty groups. New work then needs no extra wake-up.
     private var isBeforeItsPart = false
 
@@ -101,6 +102,7 @@ public final class ReplicationCore {
         self.submissions = JournalSubmissions(core: index)
         self.checkpointer = Checkpointer(limits.disk)
         self.ticker = Ticker(limits.raft)
+        self.throttle = CatchUpThrottle(limits.snapshots, cores: environment.cores.coreCount)
         self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
     }
@@ -120,7 +122,7 @@ public final class ReplicationCore {
         let replica = Replica(group: group, machine: machine, raft: raft, checkpointed: recovered.mark, core: self)
         replicas[group] = replica
         sortedGroups = nil
-        adaptToSlowDisk(replica)
+        adaptToSickDisk(replica)
         if restartsJournal { submissions.restart(group, after: recovered.mark.position) }
         resume(replica)
         ticker.update(replica, replica.raft.look())
@@ -179,6 +181,7 @@ public final class ReplicationCore {
         ticker.turn(of: self, at: now)
         retryStalled(at: now)
         fetchSnapshots(at: now)
+        for request in throttle.takeReleased(at: now) { receive(request, at: now) }
         for round in 0..<Self.roundsMax where !dirty.isEmpty {
             if round == 0 || environment.clock.now < now + Self.roundsTime { processDirty(at: now) }
         }
@@ -189,7 +192,8 @@ public final class ReplicationCore {
         ticker.resume(at: now)
         tellLeaders(at: now)
         let nextSend = Instant.earliest(outbound.send(by: peers, at: now), announcements.due)
-        return Instant.earliest(Instant.earliest(ticker.next, nextSend), Instant.earliest(stalledUntil, fetchDue))
+        let nextRetry = Instant.earliest(Instant.earliest(stalledUntil, fetchDue), throttle.nextRelease)
+        return Instant.earliest(Instant.earliest(ticker.next, nextSend), Instant.earliest(nextRetry, progress.turn(of: self, at: now)))
     }
 
     func relieveMemory() { entryMemory.relieve(replicas) }
@@ -205,13 +209,14 @@ public final class ReplicationCore {
     }
 
     private func process(_ replica: Replica, at now: Instant) {
-        adaptToSlowDisk(replica)
+        adaptToSickDisk(replica)
         let before = replica.raft.look()
         guard before.hasReady else {
             ticker.update(replica, before)
             return announceRole(replica, before, at: now)
         }
         replica.raft.takeReady(into: &ready)
+        if replica.waits == nil { progress.watch(replica) }
         if let violation = ready.violation {
             environment.crash("Raft group \(replica.group): this node detected a violation of a Raft invariant: \(violation)")
             return
@@ -231,10 +236,6 @@ public final class ReplicationCore {
         if after.hasReady { markDirty(replica) }
     }
 
-    func adaptToSlowDisk(_ replica: Replica) {
-        if !slowDisks.slow.isEmpty { SlowDiskAvoidance(self).adapt(replica) }
-    }
-
     // MARK: - Applying
 
     func apply(_ entries: [LogEntry], to replica: Replica, at now: Instant) {
@@ -250,13 +251,13 @@ public final class ReplicationCore {
             replica.stalled = Array(entries[count...])
             stalledUntil = now + Self.stallRetry
             if !replica.hasToldOfStall {
-                environment.log(.error, "Raft group \(replica.group): the disk is full; committed entries wait in the journal")
+                environment.log(.error, "Raft group \(replica.group): its files cannot be written; committed entries wait in the journal")
             }
             replica.hasToldOfStall = true
         } else if replica.hasToldOfStall {
             replica.hasToldOfStall = false
             environment.log(
-                .info, "Raft group \(replica.group): the disk has space again; the entries that waited in the journal are applied")
+                .info, "Raft group \(replica.group): its files can be written again; the entries that waited in the journal are applied")
         }
     }
 
@@ -325,23 +326,6 @@ public final class ReplicationCore {
         }
     }
 
-    /// Whether the journal has space for an entry of this size. Check before proposing: an entry in the log must reach the disk.
-    func hasSpace(for bytes: Int) -> Bool {
-        if !submissions.isBlocked, journal.hasSpace(for: bytes) {
-            if warnedOfFullDisk { environment.log(.info, "the disk has space again: records are accepted") }
-            warnedOfFullDisk = false
-            return true
-        }
-        if !warnedOfFullDisk {
-            environment.log(
-                .error,
-                "free disk space is below the reserve: records are rejected until there is space (delete records or topics, or shorten retention)"
-            )
-        }
-        warnedOfFullDisk = true
-        return false
-    }
-
     /// Like ``hasSpace(for:)``, for small entries that keep clients working. They may use part of the reserve.
     func hasSpaceForSmall(_ bytes: Int) -> Bool { !submissions.isBlocked && journal.hasSpace(for: bytes, isSmall: true) }
 
@@ -372,11 +356,11 @@ public final class ReplicationCore {
         for message in frame.messages {
             guard let replica = replicas[message.group] else { continue }
             var message = message.message
-            adaptToSlowDisk(replica)
+            adaptToSickDisk(replica)
             if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Drop entries that the journal has no space for. The leader sends them again.
-                guard takes(append.entries, of: replica.group) else {
+                guard takes(append.entries, of: replica) else {
                     replica.droppedThrough = append.entries[append.entries.count - 1].index
                     continue
                 }

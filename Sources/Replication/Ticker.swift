@@ -84,7 +84,7 @@ final class Ticker {
             replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition)
             letSleep(replica, living)
             let raft = replica.raft.look()
-            if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.slowDisks.slow.isEmpty { core.markDirty(replica) }
+            if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.ranking.sick.isEmpty { core.markDirty(replica) }
         }
     }
 

@@ -45,6 +45,7 @@ package struct Simulation: Sendable {
         let trace = Trace(printer: printer)
         let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace) { profile in
             Self.weather(for: mutant, &profile)
+            if seed % 9 == 7, mutant == nil { Shortages.adjust(&profile) }
             if let nodes { profile.resize(to: nodes) }
             if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
         }

@@ -103,8 +103,8 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     finish(cluster, loads)
 
 
-def test_a_full_disk_of_one_node_stops_only_what_it_leads(new_cluster, small_disk):
-    """The others are a majority. What the node itself leads waits for space; its producers try again, and lose nothing."""
+def test_a_full_disk_of_one_node_stops_no_writes(new_cluster, small_disk):
+    """The others are a majority. They take over what the node leads, and its producers lose nothing."""
     cluster = new_cluster(start=False)
     small = cluster.nodes[0]
     (small.directory / "data").symlink_to(small_disk)

@@ -171,6 +171,18 @@ extension BrokerConfigs {
         "Bytes of memory for the keys of the log that is being compacted, about 50 per key. A log with more keys is compacted in several passes."
     )
     package static let logCleanerEnable = start("log.cleaner.enable", .boolean, "true", .any, "Whether logs are compacted.")
+    package static let replicaLagTimeMax = start(
+        "replica.lag.time.max.ms", .milliseconds(.long), milliseconds(RaftLimits().lagTimeMax),
+        "How long a replica may lack a record and still be in sync. Writes never wait for it: they need only a majority of the replicas.")
+    package static let leaderThrottledRate = live(
+        "leader.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0),
+        "Bytes per second that a node's leader.replication.throttled.replicas send to replicas that are catching up.")
+    package static let followerThrottledRate = live(
+        "follower.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0),
+        "Bytes per second that a node's follower.replication.throttled.replicas fetch while they are catching up.")
+    package static let catchUpRate = key(
+        "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isToldOnlyWhenSet: true,
+        "Bytes per second that a node fetches for all its replicas that are catching up. Each core gets an equal share.")
     package static let logRetentionCheckInterval = start(
         "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
         "How often to check for segments that exceed retention. The check runs every ten seconds while the disk is nearly full.")

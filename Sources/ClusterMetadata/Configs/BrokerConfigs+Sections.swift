@@ -6,6 +6,7 @@ extension BrokerConfigs {
         Section(title: "Authentication", configs: authentication),
         Section(title: "Authorization", configs: authorization),
         Section(title: "Topics", configs: topics),
+        Section(title: "Replication", configs: replication),
         Section(title: "Topic defaults", configs: topicDefaults + coarser),
         Section(
             title: "Tiered storage",
@@ -49,6 +50,10 @@ extension BrokerConfigs {
         autoCreateTopicsEnable.definition, numPartitions.definition, defaultReplicationFactor.definition, deleteTopicEnable.definition,
         logCleanerBackoff.definition, logCleanerDedupeBufferSize.definition, logCleanerEnable.definition,
         logRetentionCheckInterval.definition,
+    ]
+
+    private static let replication: [ConfigDefinition] = [
+        replicaLagTimeMax.definition, leaderThrottledRate.definition, followerThrottledRate.definition, catchUpRate.definition,
     ]
 
     private static let coarser: [ConfigDefinition] = [

@@ -28,16 +28,6 @@ extension BrokerConfigs {
             "log.roll.jitter.hours", .int, "0", .atLeast(0),
             "The maximum random jitter subtracted from log.roll.hours. Applies if log.roll.jitter.ms is not set."),
         start(
-            "replica.lag.time.max.ms", .long, "30000", .any,
-            "In Kafka, how long a replica may lag and still be in sync. In Martlet, a majority of replicas has every acknowledged record."),
-        live(
-            "leader.replication.throttled.rate", .long, "9223372036854775807", .atLeast(0),
-            "In Kafka, the leader's replication throttle in bytes per second, which kafka-reassign-partitions sets. Martlet uses limits.snapshots.bytes-per-second instead."
-        ),
-        live(
-            "follower.replication.throttled.rate", .long, "9223372036854775807", .atLeast(0),
-            "In Kafka, the follower's replication throttle in bytes per second, which kafka-reassign-partitions sets."),
-        start(
             "offsets.topic.num.partitions", .int, "50", .atLeast(1),
             "In Kafka, the number of partitions of the offsets topic. In Martlet, coordinators are separate Raft groups: see limits.groups.shards."
         ),

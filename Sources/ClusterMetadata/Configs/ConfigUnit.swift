@@ -9,6 +9,7 @@ package enum ConfigUnit: String, Sendable, CustomStringConvertible {
         switch name.split(separator: ".").last {
         // Despite its name, Kafka counts characters for this setting.
         case "bytes" where name != BrokerConfigs.offsetMetadataMaxBytes.name: self = .bytes
+        case "bytes-per-second": self = .bytes
         case "ms": self = .milliseconds
         case "minutes": self = .minutes
         case "hours": self = .hours

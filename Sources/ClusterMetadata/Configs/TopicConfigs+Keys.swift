@@ -28,6 +28,12 @@ extension TopicConfigs {
         "delete.retention.ms", .long, "86400000", .atLeast(0), broker: "log.cleaner.delete.retention.ms",
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
     )
+    package static let followerThrottledReplicas = key(
+        "follower.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
+        "The replicas that catch up at no more than their node's follower.replication.throttled.rate.")
+    package static let leaderThrottledReplicas = key(
+        "leader.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
+        "The replicas from which others catch up at no more than their node's leader.replication.throttled.rate.")
     package static let indexIntervalBytes = key(
         "index.interval.bytes", .int, "\(TopicSettingDefaults.indexIntervalBytes)", .atLeast(0), broker: "log.index.interval.bytes",
         "Bytes of records between two entries of a segment's offset index.")
@@ -101,7 +107,7 @@ extension TopicConfigs {
         messageTimestampBeforeMaxMilliseconds.definition, messageTimestampType.definition, minCleanableDirtyRatio.definition,
         minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
-        segmentBytes.definition, segmentMilliseconds.definition,
+        segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
     ]
 
     static let withoutEffect: [Definition] = [
@@ -114,12 +120,6 @@ extension TopicConfigs {
         stored(
             "flush.ms", .long, longest, .atLeast(0), broker: "log.flush.interval.ms",
             "In Kafka, the time after which a sync is forced. In Martlet, every acknowledged record is already synced."),
-        stored(
-            "follower.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
-            "The replicas whose replication is throttled on the follower side."),
-        stored(
-            "leader.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
-            "The replicas whose replication is throttled on the leader side."),
         stored(
             "min.insync.replicas", .int, "1", .atLeast(1), broker: "min.insync.replicas",
             "In Kafka, the number of in-sync replicas that an acknowledgement needs. In Martlet, a majority of replicas always has every acknowledged record."

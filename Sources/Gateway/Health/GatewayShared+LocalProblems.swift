@@ -33,8 +33,14 @@ extension GatewayShared {
                 .init(
                     .diskFull,
                     "its disk is full except for the reserve of \(reserve), so it rejects records and offset commits: "
-                        + "writes to the partitions that it leads fail",
+                        + "writes fail unless a majority of their replicas has space",
                     remedy: "enlarge the disk, delete topics or shorten their retention; the node resumes by itself"))
+        }
+        problems += health.blockedCores(at: environment.clock.now).map {
+            .init(
+                .init(NodeProblem.Kind.writesStalled.rawValue),
+                "core \($0) has been blocked for \(NodeHealth.coreSilenceMax.components.seconds) s, and so have its partitions and clients",
+                remedy: "check whether the disk hangs, and restart the node")
         }
         var stalled = PartitionList()
         for name in findings.flatMap(\.stalledMoves) { stalled.add(name) }
@@ -43,7 +49,9 @@ extension GatewayShared {
             problems.append(
                 .init(
                     .moveStuck, "the reassignment of \(stalled) has made no progress for \(seconds) s",
-                    remedy: "look for the cause in the logs of this node and of the leader, or reassign the partitions to other nodes"))
+                    remedy:
+                        "check the replication throttle and the logs of this node and of the leader, or reassign the partitions to other nodes"
+                ))
         }
         problems += rebalanceProblems(findings.flatMap(\.stalledRebalances))
         problems += forwardingPeers.stalled.map {

@@ -26,10 +26,13 @@ package final class NodeHealth: Sendable {
     /// How long a reassignment may go without progress before it counts as stuck.
     package static let moveStallMax: Duration = .seconds(120)
 
+    /// A core that has noted no findings for so long is blocked.
+    package static let coreSilenceMax: Duration = .seconds(30)
+
     /// The version of the program.
     package let release: String
     let problems: NodeProblems
-    private let byCore = Mutex<[Int: CoreFindings]>([:])
+    private let byCore = Mutex<[Int: (findings: CoreFindings, at: Instant)]>([:])
 
     package init(release: String = "", problems: NodeProblems = NodeProblems()) {
         self.release = release
@@ -37,8 +40,10 @@ package final class NodeHealth: Sendable {
     }
 
     /// Replaces the core's previous findings.
-    package func note(_ findings: CoreFindings, ofCore core: Int) { byCore.withLock { $0[core] = findings } }
+    package func note(_ findings: CoreFindings, ofCore core: Int, at now: Instant) { byCore.withLock { $0[core] = (findings, now) } }
+
+    func blockedCores(at now: Instant) -> [Int] { byCore.withLock { $0.filter { now - $1.at >= Self.coreSilenceMax }.keys.sorted() } }
 
     /// In order of core.
-    var findings: [CoreFindings] { byCore.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
+    var findings: [CoreFindings] { byCore.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value.findings) }
 }

@@ -235,20 +235,40 @@ struct JournalWriter: Sendable {
 
     // MARK: Segments
 
-    private mutating func beginSegment() throws(DiskError) {
-        segment += 1
-        let path = directory + "/" + SegmentName.segment(segment)
-        if let spare = spares.popLast() {
-            try disk.rename(spare, to: path)
-            statistics.segmentsRecycled += 1
+    /// - Returns: false if there is no descriptor or inode for a new file. The current segment then grows past its size.
+    @discardableResult
+    private mutating func beginSegment() throws(DiskError) -> Bool {
+        let path = directory + "/" + SegmentName.segment(segment + 1)
+        if let spare = spares.last { try disk.rename(spare, to: path) }
+        do throws(DiskError) {
+            file = try disk.open(path, .create)
+        } catch {
+            guard error.isShortage else { throw error }
+            if spares.popLast() != nil {
+                try disk.remove(path)
+                try disk.syncDirectory(directory)
+            }
+            return false
         }
-        file = try disk.open(path, .create)
+        segment += 1
+        if spares.popLast() != nil { statistics.segmentsRecycled += 1 }
         // Sync the rename before writing, so that a crash cannot leave new bytes under an old segment's name.
         try disk.syncDirectory(directory)
         fileBytes = try file.size()
         end = 0
         generation = random.next()
         index.begin(segment: segment)
+        return true
+    }
+
+    /// False also if the file cannot be opened now.
+    private func hasSegmentSize(_ path: String) throws(DiskError) -> Bool {
+        do throws(DiskError) {
+            return try disk.open(path, .read).size() <= limits.segmentBytes
+        } catch {
+            guard error.isShortage else { throw error }
+            return false
+        }
     }
 
     /// Recycles or deletes the oldest segments that have no live records.
@@ -258,9 +278,7 @@ struct JournalWriter: Sendable {
             index.forgetOldestSegment()
             let spare = directory + "/" + SegmentName.spare(number)
             let isReusable = !erasure.deletes(number) || mutant == .erasedJournalFileRecycled
-            if isReusable, spares.count < limits.spareSegmentsMax, !spares.contains(spare),
-                try disk.open(path, .read).size() <= limits.segmentBytes
-            {
+            if isReusable, spares.count < limits.spareSegmentsMax, !spares.contains(spare), try hasSegmentSize(path) {
                 try disk.rename(path, to: spare)
                 spares.append(spare)
             } else {
@@ -287,7 +305,7 @@ struct JournalWriter: Sendable {
             // Recovery expects a flush in every segment, so an empty one gets the filler first.
             if erasure.phase == .requested, end > 0 {
                 while let spare = spares.popLast() { try disk.remove(spare) }
-                try beginSegment()
+                guard try beginSegment() else { return [] }
                 erasure.begin(at: segment)
             }
         } catch { throw JournalError(error) }
@@ -324,7 +342,13 @@ struct JournalWriter: Sendable {
             case .released(let group, let mark): result.append(.released(group, mark))
             case .entries(let group, let places):
                 var entries: [LogEntry] = []
-                try reader.read(places.map { LiveEntryReader.Wanted(place: $0, slot: 0, group: group) }) { entries.append($1) }
+                do throws(JournalError) {
+                    try reader.read(places.map { LiveEntryReader.Wanted(place: $0, slot: 0, group: group) }) { entries.append($1) }
+                } catch {
+                    // A later flush moves the records.
+                    if case .tooManyFiles = error { return [] }
+                    throw error
+                }
                 result.append(.entries(group, entries))
             }
         }

@@ -40,8 +40,8 @@ struct SpaceReserve: Sendable {
             try disk.syncDirectory(directory)
             (isHeld, left) = (true, bytes)
         } catch {
-            guard error.kind == .noSpace else { throw error }
-            try disk.remove(path)
+            guard error.isShortage else { throw error }
+            if try disk.exists(path) { try disk.remove(path) }
         }
     }
 

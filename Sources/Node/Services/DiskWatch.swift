@@ -4,10 +4,10 @@ import Journal
 import PeerCalls
 import Replication
 
-/// Runs the ``SlowDiskDetector`` of a node: feeds it the journal's timings and the peers' reports, and passes its verdict to the cores and
-/// to operators. Confined to the home core.
+/// Runs the ``SlowDiskDetector`` and the ``ShortageDetector`` of a node: feeds them the state of the disk and the peers' reports, and
+/// passes their verdicts to the cores and to operators. Confined to the home core.
 final class DiskWatch: CoreService {
-    /// How often a slow node tries again to transfer what it still leads. Of many partitions, it tries one share each time.
+    /// How often a sick node tries again to transfer what it still leads. Of many partitions, it tries one share each time.
     private static let retryInterval: Duration = .milliseconds(300)
     private static let problemKey = "slow disk"
     private static let remedy = "check the disk and other programs that use it; if it does not recover, replace the disk or the node"
@@ -15,6 +15,9 @@ final class DiskWatch: CoreService {
     private let node: Node
     private let replication: ReplicationCore
     private var detector: SlowDiskDetector
+    private var shortages = ShortageDetector()
+    private let files: FileShortageWatch
+    private var unwritable: Set<NodeID> = []
     private var next = Instant.origin
     private var nextRetry = Instant.origin
     private var disks = SlowDisks()
@@ -24,6 +27,7 @@ final class DiskWatch: CoreService {
     init(_ context: CoreContext) {
         (node, replication) = (context.node, context.replication)
         detector = SlowDiskDetector(node.configuration.limits.disk)
+        files = FileShortageWatch(context)
     }
 
     /// Called in every turn. In a cluster the heartbeats between the nodes cause enough turns.
@@ -38,10 +42,11 @@ final class DiskWatch: CoreService {
             if let report = actions.report {
                 for peer in living { node.peerClient.notify(peer, of: report) }
             }
+            observeShortages(at: now)
             updateCores(at: now)
             reportProblem()
         }
-        return detector.isAlert ? next : nil
+        return detector.isAlert || files.isAlert ? next : nil
     }
 
     func receive(_ report: DiskReport, from peer: NodeID) {
@@ -50,17 +55,45 @@ final class DiskWatch: CoreService {
         updateCores(at: now)
     }
 
+    func receive(_ report: FitnessReport, from peer: NodeID) {
+        let now = node.environment.clock.now
+        shortages.hear(report, from: peer, at: now)
+        updateCores(at: now)
+    }
+
+    private func observeShortages(at now: Instant) {
+        // A batch is rejected if it does not fit above the reserve. A node that was full needs more room, or it would be full again soon.
+        let batchBytes = Int(min(2 << 20, node.configuration.limits.journal.freeBytesReserve / 32))
+        let hasSpace = node.journal.hasSpace(for: shortages.canWrite ? batchBytes : 2 * batchBytes)
+        files.observe(hasSpace: hasSpace, at: now)
+        // A node of an older release would hand the leaderships back.
+        guard replication.featureLevel >= FeatureLevel.fitnessReports else { return }
+        let living = node.nodes.living
+        guard let report = shortages.observe(isShort: !hasSpace || node.waitsForSpace || files.isExhausted, living: living, at: now) else {
+            return
+        }
+        for peer in living { node.peerClient.notify(peer, of: report) }
+    }
+
     private func updateCores(at now: Instant) {
         let own = node.configuration.id
         let current = detector.disks(own: own)
-        guard current != disks || (current.slow.contains(own) && now >= nextRetry) else { return }
+        let short = shortages.unwritable(own: own)
+        let isSick = current.slow.contains(own) || short.contains(own)
+        guard current != disks || short != unwritable || (isSick && now >= nextRetry) else { return }
+        for id in short.symmetricDifference(unwritable).sorted() {
+            let state = short.contains(id) ? "cannot write to its disk, and leads only where no other node can" : "can write again"
+            node.environment.log(.info, "node \(id) \(state)")
+        }
         for peer in current.slow.symmetricDifference(disks.slow).sorted() where peer != own {
             let state = current.slow.contains(peer) ? "has a slow disk, and gets no leaderships" : "no longer reports a slow disk"
             node.environment.log(.info, "node \(peer) \(state)")
         }
-        (disks, nextRetry) = (current, now + Self.retryInterval)
+        (disks, unwritable, nextRetry) = (current, short, now + Self.retryInterval)
         updates += 1
-        for inbox in node.replicationInboxes { inbox.post { [updates] in SlowDiskAvoidance($0).adopt(current, number: updates) } }
+        for inbox in node.replicationInboxes {
+            inbox.post { [updates] in LeaderChoice($0).adopt(current, unwritable: short, number: updates) }
+        }
     }
 
     private func reportProblem() {

@@ -41,9 +41,10 @@ final class HangingTransactionAborter {
     private static let timeout: Duration = .seconds(5)
 
     private let context: CoreContext
+    private let stalls: StalledTransactionWatch
     private var found: [Place: Found] = [:]
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, stalls: StalledTransactionWatch) { (self.context, self.stalls) = (context, stalls) }
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
@@ -101,6 +102,7 @@ final class HangingTransactionAborter {
         let (participant, producer) = (place.participant, place.producerID)
         switch found {
         case .records(let epoch, _, let offsets):
+            stalls.noteHanging(in: participant, firstOffset: offsets.lowerBound)
             guard let partition = context.engine.partition(participant), let open = partition.producers.openOffsets(of: producer),
                 open.lowerBound == offsets.lowerBound
             else { return }

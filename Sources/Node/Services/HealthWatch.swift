@@ -6,9 +6,11 @@ import GroupCoordinator
 import KafkaProtocol
 import Replication
 
-/// Checks a core's Raft groups for the health status. It uses turns that happen anyway, at least one every 10 s. Confined to its core.
+/// Checks a core's Raft groups for the health status. Its findings also show that the core is not blocked. Confined to its core.
 final class HealthWatch: CoreService {
     private static let interval: Duration = .seconds(1)
+    /// It uses turns that happen anyway, unless there is none for so long.
+    private static let idleMax = NodeHealth.coreSilenceMax / 2
 
     private let context: CoreContext
     private var next = Instant.origin
@@ -17,7 +19,7 @@ final class HealthWatch: CoreService {
     init(_ context: CoreContext) { self.context = context }
 
     func turn(at now: Instant) -> Instant? {
-        guard now >= next else { return nil }
+        guard now >= next else { return next + Self.idleMax }
         let (replication, gateway) = (context.replication, context.gateway)
         next = now + Self.interval
         let groupsMax = gateway.shared.limits.groups.groupsMax
@@ -26,8 +28,8 @@ final class HealthWatch: CoreService {
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
             stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) },
             groupsWithCostlyExpressions: gateway.coordinators.all.flatMap { $0.logic.consumer.groupsWithCostlyExpressions })
-        gateway.shared.health.note(findings, ofCore: gateway.runtime.index)
-        return nil
+        gateway.shared.health.note(findings, ofCore: gateway.runtime.index, at: now)
+        return next + Self.idleMax
     }
 
     private static func moves(_ replication: ReplicationCore, _ gateway: GatewayCore) -> [MoveWatch.Move] {

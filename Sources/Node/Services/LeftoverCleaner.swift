@@ -35,6 +35,11 @@ final class LeftoverCleaner: CoreService {
         return nil
     }
 
+    /// Repeats the search, because removals may have failed for lack of descriptors.
+    func searchAgain() {
+        if hasSearched { discardLeftovers(context.gateway.metadata) }
+    }
+
     /// Removes the recovered journal entries and the files of a deleted partition that is not open.
     func discard(_ group: RaftGroupID) {
         _ = context.node.takeRecovered(group)

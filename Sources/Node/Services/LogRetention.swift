@@ -17,6 +17,8 @@ final class LogRetention: CoreService {
     private let context: CoreContext
     private let features: PartitionFeatures
     private let hangingTransactions: HangingTransactionAborter
+    private let stalledTransactions: StalledTransactionWatch
+    private let fullFollowers: FullFollowerRetention
     private let retentionInterval: Duration
     private var nextRound: Instant
     private var nextRetention: Instant
@@ -31,7 +33,9 @@ final class LogRetention: CoreService {
     init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
         self.context = context
         self.features = features
-        hangingTransactions = HangingTransactionAborter(context)
+        stalledTransactions = StalledTransactionWatch(context)
+        fullFollowers = FullFollowerRetention(context)
+        hangingTransactions = HangingTransactionAborter(context, stalls: stalledTransactions)
         retentionInterval = context.node.configuration.limits.recordLog.retentionInterval
         nextRound = now + Self.roundInterval
         nextRetention = now + min(Self.firstRetention, retentionInterval)
@@ -59,7 +63,11 @@ final class LogRetention: CoreService {
     }
 
     private func endPass() {
-        if pass?.isRound == true { hangingTransactions.finishRound() }
+        if pass?.isRound == true {
+            stalledTransactions.finishRound()
+            hangingTransactions.finishRound()
+            fullFollowers.runRound()
+        }
         pass = nil
         if features.usesPublishing { features.usesPublishing = !context.engine.published.isEmpty }
     }
@@ -81,6 +89,7 @@ final class LogRetention: CoreService {
             if isRound {
                 partition.producers.expire(silentFor: expiration)
                 hangingTransactions.inspect(partition)
+                stalledTransactions.inspect(partition)
             }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }

@@ -190,6 +190,10 @@ final class PartitionHost: CoreService {
                 context.environment.disk, directory: directory, configuration: logConfiguration(settings),
                 replayableFrom: journaled.released.index.rawValue + 1, toleratesDamage: true)
         } catch {
+            if error.isShortage, journaled.isForgotten, record.replicas != [context.nodeID] {
+                // Only an earlier replica can have left files. `openMissing` tries again.
+                return context.environment.log(.warning, "cannot open a new replica of \(topic.name) yet: \(error)")
+            }
             guard error.isManifestLoss, record.replicas != [context.nodeID], !journaled.isForgotten else {
                 throw .group(group, error.description)
             }
@@ -225,8 +229,7 @@ final class PartitionHost: CoreService {
             firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
         partition.replica = replica
         selfRepair.segments.watch(partition)
-        let usable = record.replicas.filter { image.servesAllClients($0) }
-        let first = SlowDiskAvoidance(context.replication).firstCandidate(among: usable.isEmpty ? record.replicas : usable)
+        let first = LeaderChoice(context.replication).firstCandidate(among: record.replicas)
         if first == context.nodeID, !opened.log.isDamaged { replica.campaign() }
     }
 

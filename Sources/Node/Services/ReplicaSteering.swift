@@ -130,7 +130,6 @@ final class ReplicaSteering: CoreService {
     /// - Parameter onlyReports: whether to record the lagging replicas and change nothing.
     private func steer(_ groups: [RaftGroupID], _ image: MetadataImage, renewed: Set<NodeID>, onlyReports: Bool) {
         let replication = context.replication
-        let preferred = preferredLeaders(image)
         let living = context.node.nodes.living
         var arrived: [RaftGroupID: [NodeID]] = [:]
         for group in groups {
@@ -138,7 +137,7 @@ final class ReplicaSteering: CoreService {
             guard replication.isLed(group) else { continue }
             var isSettled = false
             defer { if !isSettled, group.isPartition { agenda.watch(group) } }
-            guard let wanted = wantedMembers(of: group, image, preferred) else { continue }
+            guard let wanted = wantedMembers(of: group, image) else { continue }
             replication.look(for: wanted.voters, of: group, renewed: renewed)
             guard !onlyReports, handOversLeft > 0 else { continue }
             switch replication.steer(group, toward: wanted, renewed: renewed) {
@@ -153,40 +152,15 @@ final class ReplicaSteering: CoreService {
         if !arrived.isEmpty { reportArrivals(arrived) }
     }
 
-    /// Chooses the node that should lead a Raft group, from its preferred leader and its replicas.
-    private typealias LeaderChoice = (_ preferred: NodeID?, _ replicas: [NodeID]) -> NodeID?
-
-    private func preferredLeaders(_ image: MetadataImage) -> LeaderChoice {
-        let context = context
-        // A node that some clients cannot use does not wait for a preferred leader that is down.
-        guard image.servesAllClients(context.nodeID) else {
-            let living = context.node.nodes.living
-            return { preferred, replicas in
-                let candidates = ((preferred.map { [$0] } ?? []) + replicas).filter(living.contains)
-                return image.betterLeader(than: context.nodeID, among: candidates) ?? preferred
-            }
-        }
-        // A drained node does not wait for a preferred leader whose disk is slow.
-        let isActive = image.state(of: context.nodeID) == .active
-        return { preferred, replicas in
-            guard let preferred, !isActive else { return preferred }
-            return SlowDiskAvoidance(context.replication).firstCandidate(among: [preferred] + image.leaderCandidates(among: replicas))
-        }
-    }
-
     /// - Returns: nil if the Raft group must be left as it is.
-    private func wantedMembers(of group: RaftGroupID, _ image: MetadataImage, _ leader: LeaderChoice) -> WantedMembers? {
+    private func wantedMembers(of group: RaftGroupID, _ image: MetadataImage) -> WantedMembers? {
         if group.isPartition {
             guard let partition = partitions.record(of: group, in: image) else { return nil }
-            return members(partition.replicas, leader: leader(image.leader(among: partition.replicas), partition.replicas), image)
+            return members(partition.replicas, leader: image.leader(among: partition.replicas), image)
         }
-        if group == .metadata {
-            // Admin clients must reach the controller.
-            let controller = image.servesAllClients(context.nodeID) ? nil : leader(nil, image.shards?.replicas ?? [])
-            return metadataMembers(image, leader: controller)
-        }
+        if group == .metadata { return metadataMembers(image) }
         guard let shards = image.coordinators.first(where: { $0.groups.contains(group) }) else { return nil }
-        return members(shards.replicas, leader: leader(image.preferredLeader(of: group), shards.replicas), image)
+        return members(shards.replicas, leader: image.preferredLeader(of: group), image)
     }
 
     /// Reports finished reassignments to the controller. A lost report is repeated in the next round.
@@ -211,12 +185,11 @@ final class ReplicaSteering: CoreService {
     }
 
     /// The voters of the coordinator shards also vote in the metadata quorum. All other nodes are learners.
-    private func metadataMembers(_ image: MetadataImage, leader: NodeID?) -> WantedMembers? {
+    private func metadataMembers(_ image: MetadataImage) -> WantedMembers? {
         guard let shards = image.shards, let wanted = members(shards.replicas, leader: nil, image) else { return nil }
         let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + context.node.acquaintances
         return WantedMembers(
-            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.node.identity.voter },
-            leader: leader)
+            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.node.identity.voter })
     }
 
     /// Transfers this core's leaderships, because the node is about to stop. At most a slice of transfers is in progress at a time.
@@ -226,7 +199,7 @@ final class ReplicaSteering: CoreService {
         var left = resigning.flatMap { $0.count > sliceSize ? $0 : nil } ?? context.replication.groups.reversed()
         var transferring: [RaftGroupID] = []
         while transferring.count < sliceSize, let group = left.popLast() {
-            if context.replication.resign(from: group) { transferring.append(group) }
+            if LeaderChoice(context.replication).resign(from: group) { transferring.append(group) }
         }
         resigning = left + transferring.reversed()
         return left.count + transferring.count

@@ -11,7 +11,8 @@ package enum SettingTable {
 
     /// - Parameter limitTexts: the description of each limit, by name.
     package static func sections(limitTexts: [String: String] = LimitKeys.texts) -> [Section] {
-        let limits = LimitKeys.all.sorted { $0.key < $1.key }.map { name, place in
+        // A limit that can change at run time is listed with the broker settings.
+        let limits = LimitKeys.all.filter { BrokerConfigs.definition($0.key) == nil }.sorted { $0.key < $1.key }.map { name, place in
             SettingEntry(limit: name, place, meaning: limitTexts[name] ?? "")
         }
         var sections = [Section(title: "Martlet's own", settings: OwnKey.allCases.map(SettingEntry.init))]

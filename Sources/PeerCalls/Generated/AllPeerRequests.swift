@@ -20,6 +20,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     FutureEpochReport.self,  // 147
     DiskReport.self,  // 150
     RepairCall.self,  // 151
+    FitnessReport.self,  // 155
     EndpointsCall.self,  // 160
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171

@@ -89,6 +89,26 @@ package struct DiskReport: PeerNotification, Equatable {
     }
 }
 
+/// Whether the sender has the disk space, inodes and descriptors to write. A node repeats it while it has not, and briefly afterwards.
+package struct FitnessReport: PeerNotification, Equatable {
+    package static let kind: UInt8 = 155
+
+    package var canWrite: Bool
+
+    package init(canWrite: Bool) {
+        self.canWrite = canWrite
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let canWrite = try Bool(from: &reader)
+        self.init(canWrite: canWrite)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.canWrite.write(to: &writer)
+    }
+}
+
 /// Requests a healthy copy of what is damaged in the sender's replica.
 package struct RepairCall: PeerCall {
     package static let kind: UInt8 = 151

@@ -47,7 +47,13 @@ final class PosixDescriptor: Sendable {
             // The data directory itself is the empty path.
             let number = openat(root, path.isEmpty ? "." : path, flags | O_CLOEXEC, fileMode)
             if number >= 0 { return number }
-            if errno != EINTR { throw .last(operation, path) }
+            if errno == EINTR { continue }
+            var failure = DiskError.last(operation, path)
+            // The kernel allocates the descriptor before it looks up the path. A new replica only needs to know that it has no files.
+            if failure.kind == .tooManyFiles, flags & O_CREAT == 0, !path.isEmpty, faccessat(root, path, F_OK, 0) != 0, errno == ENOENT {
+                failure.kind = .notFound
+            }
+            throw failure
         }
     }
 }

@@ -1,3 +1,4 @@
+import CLinuxFiles
 package import Environment
 import Glibc
 
@@ -13,6 +14,7 @@ package final class PosixDisk: Disk {
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
     private let reclaimer = SpaceReclaimer()
+    private let shortages = ShortageRecorder()
 
     /// The name of the lock file in the data directory.
     package static let lockName = "lock"
@@ -37,9 +39,15 @@ package final class PosixDisk: Disk {
         }
     }
 
-    package func createDirectory(_ path: String) throws(DiskError) { try Self.createDirectory(path, below: root.number) }
+    package func createDirectory(_ path: String) throws(DiskError) {
+        try shortages.watching { () throws(DiskError) in try Self.createDirectory(path, below: root.number) }
+    }
 
-    package func list(_ directory: String) throws(DiskError) -> [String] { try PosixDirectory.names(in: directory, below: root.number) }
+    package func list(_ directory: String) throws(DiskError) -> [String] {
+        try shortages.watching { () throws(DiskError) in try PosixDirectory.names(in: directory, below: root.number) }
+    }
+
+    package func takeShortage() -> DiskError? { shortages.take() }
 
     package func exists(_ path: String) throws(DiskError) -> Bool {
         if path.isEmpty || faccessat(root.number, path, F_OK, 0) == 0 { return true }
@@ -54,7 +62,8 @@ package final class PosixDisk: Disk {
             case .readWrite: O_RDWR
             case .create: O_RDWR | O_CREAT
             }
-        return PosixFile(try PosixDescriptor.open(path, below: root.number, flags), path: path, lock: lock)
+        let file = try shortages.watching { () throws(DiskError) in try PosixDescriptor.open(path, below: root.number, flags) }
+        return PosixFile(file, path: path, lock: lock)
     }
 
     package func remove(_ path: String) throws(DiskError) {
@@ -73,7 +82,15 @@ package final class PosixDisk: Disk {
     }
 
     package func syncDirectory(_ path: String) throws(DiskError) {
-        let directory = try PosixDescriptor.open(path, below: root.number, O_RDONLY | O_DIRECTORY)
+        let directory: PosixDescriptor
+        do throws(DiskError) {
+            directory = try PosixDescriptor.open(path, below: root.number, O_RDONLY | O_DIRECTORY)
+        } catch {
+            guard error.kind == .tooManyFiles else { throw error }
+            // The caller cannot undo its renames. Syncing the whole file system is slow, but needs no new descriptor.
+            if syncfs(root.number) != 0 { throw DiskError(.syncFailed, operation: "sync directory", path: path) }
+            return
+        }
         while fsync(directory.number) != 0 {
             if errno != EINTR { throw DiskError(.syncFailed, operation: "sync directory", path: path) }
         }
@@ -85,7 +102,12 @@ package final class PosixDisk: Disk {
         // Dirty pages cannot exceed the machine's memory, so they cannot fill a disk with more free space than that.
         guard countsLate, free < Self.memoryBytes else { return free }
         // A lower bound, because the dirty pages include writes to other disks.
-        let atLeast = free - (try Self.unwrittenBytes())
+        var atLeast: Int64 = 0
+        do throws(DiskError) {
+            atLeast = free - (try Self.unwrittenBytes())
+        } catch {
+            guard error.kind == .tooManyFiles else { throw error }
+        }
         if atLeast >= Self.plenty { return atLeast }
         let writeAll: UInt = 0x9408  // BTRFS_IOC_SYNC
         // If the sync fails, fall back to the lower bound.

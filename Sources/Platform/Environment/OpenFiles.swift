@@ -3,7 +3,7 @@ import Glibc
 package import NIOCore
 import NIOPosix
 
-/// The process's limit on open files and sockets. A node that runs out of descriptors cannot write committed data, and stops.
+/// The process's limit on open files and sockets.
 package enum OpenFiles {
     /// Raises the soft limit to the hard limit. Shells and service managers default to 1024, for compatibility with old programs.
     /// - Returns: the limit now in effect.

@@ -34,6 +34,11 @@ package struct LogSearch: Sendable {
         isOfLog = false
     }
 
+    /// Releases the log's files while the search is not running. It opens them again when it runs.
+    package mutating func closeFiles() {
+        for index in segments.indices where isOfLog { segments[index].closeFile() }
+    }
+
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.
     package mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         guard !segments.isEmpty, offset < limit else { return .empty(at: offset) }

@@ -9,6 +9,8 @@ package final class OpenSegments {
         weak var segment: Segment?
     }
 
+    /// Bounds the files that reads hold besides.
+    package let readers: ReaderFiles
     private let filesMax: Int
     private let descriptorsMax: Int
     private var ring: [Slot] = []
@@ -19,7 +21,11 @@ package final class OpenSegments {
     package init(_ limits: RecordLogLimits, sharedBy cores: Int) {
         filesMax = max(1, limits.openFilesMax / cores)
         descriptorsMax = limits.descriptorsMax
+        readers = ReaderFiles(descriptors: limits.descriptorsMax / cores)
     }
+
+    /// Closes some files, because another could not be opened.
+    package func makeRoom() { yieldDescriptors(sparing: nil) }
 
     /// Adds a segment that has just got its file, and closes other files to make room for it.
     func add(_ segment: Segment) {
@@ -39,7 +45,7 @@ package final class OpenSegments {
     }
 
     /// Closes two files for the one that was opened, so that the files recede when connections have taken the other descriptors.
-    private func yieldDescriptors(sparing spared: Segment) {
+    private func yieldDescriptors(sparing spared: Segment?) {
         var closed = 0
         for _ in ring.indices {
             if let other = ring[hand].segment, other !== spared, other.file != nil {

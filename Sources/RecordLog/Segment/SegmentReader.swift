@@ -83,6 +83,8 @@ struct SegmentReader: Sendable {
         return reader
     }
 
+    mutating func closeFile() { file = nil }
+
     /// Verifies the batches from `first` up to the file position `end`.
     mutating func verify(from first: BatchScanner.Frame, upTo end: Int64, in file: any DiskFile) throws(RecordLogError) {
         let count = end - first.position

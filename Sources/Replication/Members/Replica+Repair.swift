@@ -4,14 +4,8 @@ public import Raft
 // Raft operations that support the repair of damaged replicas.
 
 extension Replica {
-    /// Starts a transfer of the leadership to the first of these nodes whose voter is in sync, if this replica leads.
-    public func giveLeadership(toOneOf nodes: [NodeID]) {
-        let inSync = membersInSync
-        guard raft.role == .leader, let target = nodes.lazy.compactMap({ node in inSync.first { $0.id.node == node } }).first else {
-            return
-        }
-        _ = core.transfer(self, to: target.id)
-    }
+    /// Starts a transfer of the leadership to one of these nodes, which have the records that are damaged here, if this replica leads.
+    public func giveLeadership(toOneOf nodes: [NodeID]) { LeaderChoice(core).leaveDamagedReplica(self, forOneOf: nodes) }
 
     /// Marks the replica on `node` as damaged for `duration`, so that it gets neither the leadership nor consumers from this one.
     public func noteDamaged(on node: NodeID, for duration: Duration) { damagedUntil[node] = core.environment.clock.now + duration }

@@ -9,7 +9,7 @@ public struct WantedMembers: Sendable {
     public var voters: [VoterID]
     /// Members that receive the log, but neither vote nor count toward a quorum.
     public var learners: [VoterID]
-    /// The preferred leader, or nil if any leader will do.
+    /// The preferred leader, which leads unless another voter is fitter. Nil if any of the fittest will do.
     public var leader: NodeID?
 
     public init(voters: [VoterID], learners: [VoterID] = [], leader: NodeID? = nil) {
@@ -40,7 +40,7 @@ extension ReplicationCore {
         let current = replica.configuration
         guard !current.isJoint, replica.peek({ $0.configurationIndex <= $0.commit }) else { return .onTheWay }
         let goal = Configuration(voters: wanted.voters, learners: wanted.learners)
-        if current == goal { return handOver(replica, to: wanted.leader) ? .handingOver : .arrived }
+        if current == goal { return LeaderChoice(self).improve(replica, preferred: wanted.leader) ? .handingOver : .arrived }
         let newcomers = goal.voters.filter { !current.voters.contains($0) }
         let strangers = (newcomers + goal.learners).filter { !current.isMember($0) }
         if !strangers.isEmpty {
@@ -91,6 +91,7 @@ extension ReplicationCore {
     /// Whether the member is in sync. Ignores `isActive`: the quorum check resets that as often as groups are steered, maybe just before.
     func isClose(_ member: ReplicaStatus, in replica: Replica) -> Bool {
         member.state == .replicate && presence.isHere(member.id.node) && member.match.rawValue + Self.lagMax >= replica.last.rawValue
+            && replica.lagTime(of: member) < limits.raft.lagTimeMax
     }
 
     private func isClose(_ member: VoterID, in replica: Replica) -> Bool {
@@ -139,50 +140,5 @@ extension ReplicationCore {
         }
         return leader.node != voter.node && leader.term >= replica.raft.term && presence.isHere(leader.node)
             && environment.clock.now - since >= Self.ignoredMin
-    }
-
-    // MARK: - Leadership
-
-    /// How long a leadership is not returned to the node that it came from. A stopping node gives away all its leaderships, and then stays
-    /// up briefly to redirect its clients.
-    private static let returnMin: Duration = .seconds(5)
-
-    private func handOver(_ replica: Replica, to node: NodeID?) -> Bool {
-        if let giver = replica.giver, giver.node == node, environment.clock.now < giver.at + Self.returnMin { return false }
-        if let node, replica.isDamaged(on: node) { return false }
-        guard let node, node != voter.node, presence.isHere(node), !slowDisks.slow.contains(node),
-            let target = replica.members.first(where: { $0.id.node == node && $0.isVoter && $0.state == .replicate }),
-            target.match.rawValue + Self.lagMax >= replica.last.rawValue
-        else { return false }
-        return transfer(replica, to: target.id)
-    }
-
-    func transfer(_ replica: Replica, to target: VoterID) -> Bool {
-        do throws(TransferError) {
-            try replica.raft.transferLeadership(to: target)
-            markDirty(replica)
-            return true
-        } catch {
-            environment.log(.debug, "Raft group \(replica.group): the leadership transfer is postponed: \(error)")
-            return false
-        }
-    }
-
-    /// Transfers a leadership before this node stops. Called repeatedly until it is gone or the caller times out.
-    /// - Returns: whether this node still leads the group although another node could.
-    public func resign(from group: RaftGroupID) -> Bool {
-        guard let replica = replicas[group], replica.raft.role == .leader else { return false }
-        // The quorum check clears `isActive` until the next response, and a sleeping group gets none.
-        let heirs = replica.members.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !nodes.isLost($0.id.node) }
-        let healthy = heirs.filter { !slowDisks.slow.contains($0.id.node) }
-        transfer(replica, toBestOf: healthy.isEmpty ? heirs : healthy)
-        return !heirs.isEmpty
-    }
-
-    /// Transfers to one of the most up-to-date members. The choice depends on the group id, which spreads the groups over the nodes.
-    func transfer(_ replica: Replica, toBestOf heirs: [ReplicaStatus]) {
-        guard let best = heirs.map(\.match).max() else { return }
-        let complete = heirs.filter { $0.match == best }
-        _ = transfer(replica, to: complete[Int(replica.group.rawValue % UInt64(complete.count))].id)
     }
 }

@@ -9,7 +9,7 @@ extension ReplicationCore {
 
     /// Handles a lost node. The groups that it led start an election at once, without waiting for their election timeouts.
     ///
-    /// The first live voter campaigns now, and the others follow a little later in case it fails. The order rotates with the group id,
+    /// The fittest live voter campaigns now, and the others follow a little later in case it fails. The order rotates with the group id,
     /// which spreads the lost node's load. Groups that this node leads treat their messages to the lost node as undelivered.
     public func peerLost(_ node: NodeID) {
         presenceChanged()
@@ -21,14 +21,12 @@ extension ReplicationCore {
 
     /// Staggers the campaigns of the live voters of a leaderless group.
     func elect(_ replica: Replica) {
-        adaptToSlowDisk(replica)
+        adaptToSickDisk(replica)
         if replica.raft.defersToOthers {
             replica.raft.forgetLeader()
             return markDirty(replica)
         }
-        let voters = slowDisks.candidates(of: replica.raft.configuration, presence)
-        guard let place = voters.firstIndex(of: voter) else { return }
-        let rank = (place + voters.count - Int(replica.group.rawValue % UInt64(voters.count))) % voters.count
+        guard let rank = ranking.place(of: voter, in: replica.group, replica.configuration, presence) else { return }
         if rank == 0 {
             replica.raft.forgetLeader()
             replica.raft.campaign(prompt: true)

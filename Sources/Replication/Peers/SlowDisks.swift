@@ -3,29 +3,12 @@ import Raft
 
 /// The nodes whose disks are much slower than those of the others, and what follows from that for a Raft group.
 public struct SlowDisks: Equatable, Sendable {
-    /// These nodes do not lead a group that can commit without them. This node may be among them.
+    /// They rank as ``LeaderRank/slowDisk``. This node may be among them.
     public var slow: Set<NodeID> = []
     /// The slow nodes whose journal write is hanging now. Entries that are sent to them could only fill their memory.
     public var stalled: Set<NodeID> = []
 
     public init() {}
-
-    /// The voters that should campaign: the healthy ones if they form a majority, otherwise all that are online.
-    func candidates(of configuration: Configuration, _ presence: Presence) -> [VoterID] {
-        let online = configuration.voters.filter { presence.isHere($0.node) }
-        guard !slow.isEmpty, hasHealthyMajority(configuration, presence) else { return online }
-        return online.filter { !slow.contains($0.node) }
-    }
-
-    /// Whether a node should leave the leadership of a group to others. Without a healthy majority no other leader would be faster, and an
-    /// election would also stop the reads.
-    func shuns(_ node: NodeID, in configuration: Configuration, _ presence: Presence) -> Bool {
-        slow.contains(node) && hasHealthyMajority(configuration, presence)
-    }
-
-    private func hasHealthyMajority(_ configuration: Configuration, _ presence: Presence) -> Bool {
-        configuration.hasMajority { presence.isHere($0.node) && !slow.contains($0.node) }
-    }
 
     /// Whether a member on a slow node discards a message instead of queueing a write for it. The leader sends it again later.
     ///

@@ -147,8 +147,8 @@ extension ReplicationCore {
             return
         }
         guard takesPlace(replica) else { return }
-        if case .records = fetch.phase, now < nextPiece {
-            replica.fetch?.due = nextPiece
+        if case .records = fetch.phase, let due = throttle.nextRequest(of: replica.group, at: now) {
+            replica.fetch?.due = due
             return
         }
         replica.fetch?.due = now + limits.snapshots.answerMax
@@ -159,7 +159,9 @@ extension ReplicationCore {
 
     private func takesPlace(_ replica: Replica) -> Bool {
         if replica.fetch?.isActive == true { return true }
-        guard fetching.values.count(where: { $0.fetch?.isActive == true }) < max(1, limits.snapshots.fetchesMax) else { return false }
+        let isThrottled = throttle.throttledGroups.contains(replica.group)
+        let active = fetching.values.count { $0.fetch?.isActive == true && throttle.throttledGroups.contains($0.group) == isThrottled }
+        guard active < max(1, limits.snapshots.fetchesMax) else { return false }
         replica.fetch?.isActive = true
         return true
     }
@@ -248,8 +250,7 @@ extension ReplicationCore {
         replica.fetch?.attempts = 0
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
-        let bytesPerSecond = max(1, limits.snapshots.bytesPerSecond / environment.cores.coreCount)
-        nextPiece = max(nextPiece, now) + .nanoseconds(Int64(bytes.readableBytes) * 1_000_000_000 / Int64(bytesPerSecond))
+        throttle.noteFetched(bytes.readableBytes, of: replica.group, at: now)
         proceed(replica, at: now)
     }
 

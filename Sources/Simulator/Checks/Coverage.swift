@@ -72,6 +72,12 @@ package enum Coverage: String, CaseIterable, Sendable {
     case batchTooLarge
     case recordsRefusedByFullDisk
     case journalStoppedByFullDisk
+    /// A node got no descriptor for a file, and reported it.
+    case descriptorsExhausted
+    /// A node got no inode for a file, and reported it.
+    case inodesExhausted
+    /// A follower left the in-sync replicas, because its connection carried no records.
+    case stuckFollowerReported
     case metadataCaughtUpBySnapshot
     case shardCaughtUpBySnapshot
     case partitionCaughtUpBySnapshot

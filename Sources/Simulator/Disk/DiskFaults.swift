@@ -14,6 +14,10 @@ package struct DiskFaults: Sendable, Equatable {
     package var capacity: Int64 = .max
     /// Whether an overwrite temporarily needs free space of its own size, and so fails on a full disk.
     package var copiesOnWrite = false
+    /// Creating a file or a directory fails with `.noSpace`, although bytes are free.
+    package var lacksInodes = false
+    /// Opening a file or listing a directory fails with `.tooManyFiles`. Files that are open keep working.
+    package var lacksDescriptors = false
 
     package init() {}
 

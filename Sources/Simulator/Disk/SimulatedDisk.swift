@@ -10,6 +10,7 @@ import Synchronization
 /// Thread-safe. The same calls in the same order give the same disk in every process.
 package final class SimulatedDisk: Disk {
     let image: Mutex<DiskImage>
+    private let shortages = ShortageRecorder()
 
     package convenience init(seed: UInt64, faults: DiskFaults = .none) {
         self.init(DiskImage(faults: faults, random: SeededRandom(seed: seed)))
@@ -20,11 +21,13 @@ package final class SimulatedDisk: Disk {
     // MARK: Disk
 
     package func createDirectory(_ path: String) throws(DiskError) {
+        try requireResources("mkdir", path, opens: false, creates: true)
         try image.withLock { image throws(DiskError) in try image.createDirectory(path) }
     }
 
     package func list(_ directory: String) throws(DiskError) -> [String] {
-        try image.withLock { image throws(DiskError) in try image.list(directory) }
+        try requireResources("list", directory, opens: true, creates: false)
+        return try image.withLock { image throws(DiskError) in try image.list(directory) }
     }
 
     package func exists(_ path: String) throws(DiskError) -> Bool {
@@ -32,6 +35,7 @@ package final class SimulatedDisk: Disk {
     }
 
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        try requireResources("open", path, opens: true, creates: mode == .create)
         let node = try image.withLock { image throws(DiskError) in try image.open(path, mode) }
         let writable = if case .read = mode { false } else { true }
         return SimulatedFile(disk: self, node: node, path: path, writable: writable)
@@ -64,6 +68,21 @@ package final class SimulatedDisk: Disk {
     }
 
     package func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool { !faults.copiesOnWrite }
+
+    package func takeShortage() -> DiskError? { shortages.take() }
+
+    private func requireResources(_ operation: String, _ path: String, opens: Bool, creates: Bool) throws(DiskError) {
+        let faults = faults
+        guard faults.lacksDescriptors || faults.lacksInodes else { return }
+        try shortages.watching { () throws(DiskError) in
+            let exists = try exists(path)
+            if faults.lacksDescriptors, opens, exists || creates { throw DiskError(.tooManyFiles, operation: operation, path: path) }
+            if faults.lacksInodes, creates, !exists { throw DiskError(.noSpace, operation: operation, path: path) }
+        }
+    }
+
+    /// How many files are open.
+    package var openFileCount: Int { image.withLock { $0.files.values.count { $0.handles > 0 } } }
 
     func close(_ node: Int) { image.withLock { $0.close(node) } }
 

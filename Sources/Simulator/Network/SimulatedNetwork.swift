@@ -14,6 +14,8 @@ final class SimulatedNetwork: Sendable {
         var cuts: [[Int]]
         /// The simulated time until which each link is clogged, indexed by `[from][to]`.
         var clogs: [[Int64]]
+        /// The bulk connections that deliver nothing until a simulated time.
+        var stuck: [(from: Int, to: Int, until: Int64)] = []
     }
 
     private let queue: EventQueue
@@ -34,7 +36,8 @@ final class SimulatedNetwork: Sendable {
         let delays = state.withLock { state -> [Int64] in
             guard state.cuts.indices.contains(to), state.cuts[from][to] == 0, !state.random.chance(state.loss) else { return [] }
             let copies = state.random.chance(state.duplication) ? 2 : 1
-            let clog = max(0, state.clogs[from][to] - now)
+            let stuck = frame.lane == .bulk ? state.stuck.last { $0.from == from && $0.to == to }?.until : nil
+            let clog = max(0, max(state.clogs[from][to], stuck ?? 0) - now)
             return (0..<copies).map { _ in clog + Int64.random(in: 1...max(1, state.delayMax), using: &state.random) }
         }
         for delay in delays { queue.post(after: delay, .frame(from: from, to: to, frame)) }
@@ -52,6 +55,9 @@ final class SimulatedNetwork: Sendable {
         state.withLock { $0.clogs[from][to] = max($0.clogs[from][to], end) }
     }
 
+    /// Holds back the records and snapshots sent in one direction, while heartbeats and votes pass.
+    func stickBulkConnection(from: Int, to: Int, until: Int64) { state.withLock { $0.stuck.append((from, to, until)) } }
+
     func mend(from: Int, to: Int) { state.withLock { $0.cuts[from][to] = max(0, $0.cuts[from][to] - 1) } }
 
     func isCut(from: Int, to: Int) -> Bool { state.withLock { $0.cuts[from][to] > 0 } }
@@ -60,6 +66,7 @@ final class SimulatedNetwork: Sendable {
     func calm() {
         state.withLock { state in
             state.loss = 0
+            state.stuck = []
             state.duplication = 0
             state.delayMax = min(state.delayMax, 2_000_000)
             state.cuts = state.cuts.map { $0.map { _ in 0 } }

@@ -18,6 +18,8 @@ struct Profile: Sendable {
     var hasBitRot = false
     /// See ``SickDisks``.
     var hasSickDisks = false
+    /// See ``Shortages``.
+    var hasShortages = false
     /// The listener is a single-address listener, and each connection of a client lands on a random node.
     var hasSingleAddress = false
     /// See ``EdgeCaseWorkload``.

@@ -29,6 +29,7 @@ struct SickDisks {
 
     /// Runs the world until `end`. Besides its other faults, one disk or all disks hang or are slow from time to time.
     mutating func run(until end: Int64) throws(SimulationFailure) {
+        if world.profile.hasShortages { return try Shortages(world).run(until: end) }
         while world.profile.hasSickDisks, world.queue.now < end {
             try world.run(until: min(end, world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random)))
             let until = min(end, world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random))
@@ -43,6 +44,7 @@ struct SickDisks {
 
     /// Hangs one disk in a calm cluster. Other nodes must take over its leaderships within two seconds, and accept writes while it hangs.
     mutating func verifyWorkGoesOn() throws(SimulationFailure) {
+        if world.profile.hasShortages { return try Shortages(world).verifyStuckFollowerIsReported() }
         guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= FeatureLevel.diskReports
         else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
@@ -83,7 +85,7 @@ struct SickDisks {
         return Set(cores.flatMap { $0.replication.groups.filter($0.replication.isLed) })
     }
 
-    private var isEveryVoterPresent: Bool {
+    var isEveryVoterPresent: Bool {
         let voters = world.nodes.map(\.voter)
         return world.nodes.flatMap { $0.alive?.cores ?? [] }.allSatisfy { core in
             core.replication.groups.filter(core.replication.isLed).compactMap(core.replication.replica).allSatisfy {
@@ -92,7 +94,7 @@ struct SickDisks {
         }
     }
 
-    private func wait(_ seconds: Int64, _ failure: String, _ condition: () -> Bool) throws(SimulationFailure) {
+    func wait(_ seconds: Int64, _ failure: String, _ condition: () -> Bool) throws(SimulationFailure) {
         let end = world.queue.now + seconds * 1_000_000_000
         while !condition() {
             guard world.queue.now < end else { throw SimulationFailure(.liveness, failure) }

@@ -26,6 +26,9 @@ package final class SegmentRepairs {
         (self.environment, self.core, self.peers) = (environment, core, peers)
     }
 
+    /// The replicas that are damaged, sorted.
+    package var groups: [RaftGroupID] { repairs.keys.sorted() }
+
     /// Repairs the damage that a replica has now, and any that is found later.
     package func watch(_ partition: Partition) {
         let partition = partition.state

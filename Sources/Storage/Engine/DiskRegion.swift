@@ -1,6 +1,7 @@
 package import Environment
 import KafkaProtocol
 package import NIOCore
+import RecordLog
 
 /// A byte range of a file, as part of a response. A real node sends it from the page cache (`sendfile`), and the simulator reads it. It
 /// keeps the file open until the bytes are sent. They must not change meanwhile, which holds because segments are append-only.
@@ -8,6 +9,7 @@ package struct DiskRegion: KafkaProtocol.FileRegion {
     package let file: any DiskFile
     package let offset: Int64
     package let count: Int
+    private var lease: FileLeases.Lease?
 
     package init(file: any DiskFile, offset: Int64, count: Int) {
         self.file = file
@@ -17,6 +19,17 @@ package struct DiskRegion: KafkaProtocol.FileRegion {
 }
 
 extension DiskRegion {
+    /// Keeps the file open only if the budget has a descriptor for it.
+    init(_ region: SegmentRegion, within budget: ResponseFiles?) {
+        let lease = budget?.leases.take()
+        let file: any DiskFile = if let budget, lease == nil { ClosedFile(region.file.path, on: budget.disk) } else { region.file.cached }
+        self.init(file: file, offset: region.position, count: region.count)
+        self.lease = lease
+    }
+
+    /// Whether the region holds no descriptor. Its bytes must be copied before they are sent.
+    package var isClosed: Bool { file is ClosedFile }
+
     /// Reads the bytes into memory. Blocks.
     package func read() throws(DiskError) -> ByteBuffer {
         var buffer = ByteBuffer()
@@ -54,4 +67,10 @@ extension DiskRegion {
             return error
         }
     }
+}
+
+/// The budget for the files that responses keep open, and the disk on which the others are opened again.
+struct ResponseFiles: Sendable {
+    let leases: FileLeases
+    let disk: any Disk
 }

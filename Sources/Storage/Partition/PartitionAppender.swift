@@ -116,13 +116,14 @@ struct CommittedBatches {
         }
     }
 
-    /// - Returns: false if the disk is full. Any other failure also stops the node.
+    /// - Returns: false if space, inodes or descriptors have run out. Any other failure also stops the node.
     func write(to partition: PartitionState) -> Bool {
         do throws(RecordLogError) {
             try partition.log.append(inLog)
             return true
         } catch {
-            if !error.isDiskFull { partition.environment.crash("partition's Raft group \(partition.group): \(error)") }
+            if case .disk(let failure) = error, failure.kind == .tooManyFiles { partition.log.openSegments?.makeRoom() }
+            if !error.isShortage { partition.environment.crash("partition's Raft group \(partition.group): \(error)") }
             return false
         }
     }

@@ -145,6 +145,23 @@ final class PartitionState {
         _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found,
         done: @escaping (Result<Found, RecordLogError>) -> Void
     ) {
+        guard let readers = log.openSegments?.readers else { return startSearch(search, look, on: replica, done: done) }
+        var search = search
+        if readers.isBusy { search.closeFiles() }
+        let replica: Replica = replica
+        let start = { [self, search] in
+            startSearch(search, look, on: replica) { found in
+                readers.endSearch()
+                done(found)
+            }
+        }
+        readers.beginSearch(readers.isBusy ? replica.ownedByCore(start) : start)
+    }
+
+    private func startSearch<Found: Sendable>(
+        _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found, on replica: Replica,
+        done: @escaping (Result<Found, RecordLogError>) -> Void
+    ) {
         replica.offCore { () -> (LogSearch, Result<Found, RecordLogError>) in
             var search = search
             let found: Result<Found, RecordLogError>
@@ -173,7 +190,14 @@ final class PartitionState {
 final class FinishedSearch: Sendable {
     private let search = Mutex<LogSearch?>(nil)
 
-    func set(_ finished: LogSearch) { search.withLock { $0 = finished } }
+    /// The search may stay here for ever, so it must hold no descriptor.
+    func set(_ finished: LogSearch) {
+        search.withLock {
+            $0 = finished
+            $0?.closeFiles()
+        }
+    }
+
     func take() -> LogSearch? { search.withLock { $0.take() } }
 }
 

@@ -143,6 +143,22 @@ private final class DamagedPartition: PartitionScript {
         if isRestored { #expect(try script.committed(on: 1) == DamagedPartition.all) }
     }
 
+    @Test(arguments: [false, true])
+    func aRestartDoesNotForgetUnrepairedDamage(isRestoredMeanwhile: Bool) throws {
+        let script = try DamagedPartition(on: [1])
+        script.cluster.members[1]?.node.checkpointAll {}
+        try script.cluster.advance(by: .seconds(1))
+        try script.flipRecord(1, on: 1)
+        _ = try script.read(1, on: 1)
+        try script.cluster.advance(by: .seconds(1))
+        if isRestoredMeanwhile { try script.flipRecord(1, on: 1) }
+        try script.cluster.stop(1)
+        try script.cluster.start(1)
+        try script.cluster.advance(by: .seconds(2))
+        #expect(script.problems(on: 1).map { $0.text.contains("offsets 1 to 1") } == (isRestoredMeanwhile ? [] : [true]))
+        #expect(try script.disk(of: 1).list("damaged").isEmpty == isRestoredMeanwhile)
+    }
+
     @Test func recordsAreNotCalledLostWhileAReplicaIsDown() throws {
         let script = try DamagedPartition(on: [1, 2, 3])
         try script.cluster.stop(3)

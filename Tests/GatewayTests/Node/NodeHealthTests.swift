@@ -47,7 +47,7 @@ struct NodeHealthTests {
 
     @Test func aStalledMoveIsReported() throws {
         let gateway = try NodeFixture().node.gateway
-        gateway.health.note(.init(stalledMoves: ["t-1"], fullShards: 0), ofCore: 0)
+        gateway.health.note(.init(stalledMoves: ["t-1"], fullShards: 0), ofCore: 0, at: gateway.environment.clock.now)
         let texts = HealthVerdict(gateway.healthFacts).problems.map(\.text)
         #expect(texts == ["node 1: the reassignment of 1 partition (t-1) has made no progress for 120 s"])
     }

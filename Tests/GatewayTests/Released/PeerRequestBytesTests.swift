@@ -167,6 +167,7 @@ import TransactionCoordinator
 
     @Test func diskReports() throws {
         try expectRequest(DiskReport(isSuspect: true, latency: .nanoseconds(258)), "96", "010000", "0000000000000102")
+        try expectRequest(FitnessReport(canWrite: true), "9b", "01")
         try expectRequest(DiskReport(isSlow: true), "96", "000100", "ffffffffffffffff")
         try expectRequest(DiskReport(isStalled: true, latency: .zero), "96", "000001", "0000000000000000")
     }

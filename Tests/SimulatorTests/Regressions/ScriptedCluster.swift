@@ -159,12 +159,13 @@ final class ScriptedCluster {
 
 extension AppendBatch {
     /// One record; from an idempotent producer if it has a sequence number.
-    static func record(sequence: Int32? = nil, producer: Int64 = 7) throws -> AppendBatch {
+    static func record(sequence: Int32? = nil, producer: Int64 = 7, bytes: Int? = nil) throws -> AppendBatch {
         var options = RecordBatchBuilder.Options()
         if let sequence { (options.producerID, options.producerEpoch, options.baseSequence) = (producer, 0, sequence) }
         var builder = RecordBatchBuilder(options)
         let timestamp = SimulatedClock.epoch
-        try builder.append(key: nil, value: ByteBuffer(string: "value"), timestamp: timestamp)
+        try builder.append(
+            key: nil, value: bytes.map { ByteBuffer(repeating: 1, count: $0) } ?? ByteBuffer(string: "value"), timestamp: timestamp)
         return AppendBatch(
             bytes: try builder.finish(), recordCount: 1, maxTimestamp: timestamp, producerID: options.producerID,
             producerEpoch: options.producerEpoch, baseSequence: options.baseSequence)

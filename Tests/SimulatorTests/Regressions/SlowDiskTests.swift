@@ -226,8 +226,8 @@ import Testing
         cluster.slowDown(1, for: .seconds(25))
         let pending = try cluster.beginAppend(.record(), on: 1)
         try cluster.run(for: .seconds(24))
-        #expect(cluster.problems(on: 1) == [.slowDisk])
-        try cluster.run(for: .seconds(2))
+        #expect(cluster.problems(on: 1) == [.slowDisk, .writesStalled])
+        try cluster.run(for: .seconds(3))
         #expect(pending.result?.map(\.baseOffset) == .success(0))
         #expect(cluster.problems(on: 1).isEmpty)
     }

@@ -210,6 +210,15 @@ struct FetchedPartitions {
         return nil
     }
 
+    /// Drops the records of closed files that exceed the memory for their copies. The first are always kept.
+    mutating func trimCopies(to bytesMax: Int) {
+        var copied = 0
+        for index in data.indices where records(at: index).isInClosedFile {
+            let count = recordBytes(at: index)
+            if copied == 0 || copied + count <= bytesMax { copied += count } else { data[index].records = .empty }
+        }
+    }
+
     /// Kafka's rule for responding without a wait: enough bytes, an error in an existing partition, a diverging epoch, a nearer replica,
     /// or no partition to wait for.
     /// - Parameter awaited: partitions whose errors are no reason to respond.

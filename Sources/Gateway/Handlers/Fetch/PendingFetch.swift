@@ -26,6 +26,9 @@ final class PendingFetch {
         case done
     }
 
+    /// The bytes of one response that are copied for lack of descriptors. The client gets the others with its next fetch.
+    private static let copiedBytesMax = 8 << 20
+
     private let message: FetchRequest
     private let request: Request
     private let handler: FetchHandler
@@ -246,6 +249,7 @@ final class PendingFetch {
             copies ? partitions.records(at: $0).isInFile : partitions.records(at: $0).isOutsidePageCache
         }
         guard !indices.isEmpty else { return respond() }
+        partitions.trimCopies(to: request.connection.coreConnections.answersAreFull ? 0 : Self.copiedBytesMax)
         let records = indices.map { partitions.records(at: $0) }
         state = .loading(expiredWait: expiredWait)
         handler.runtime.runOnLane { environment in

@@ -14,6 +14,9 @@ extension RecordData {
 
     var isInFile: Bool { !regions.isEmpty }
 
+    /// Whether the node had no descriptor to spare for the records, so that they must be copied.
+    var isInClosedFile: Bool { regions.contains(where: \.isClosed) }
+
     /// Whether sending the records would block on the disk.
     var isOutsidePageCache: Bool { regions.contains { !$0.file.isInMemory(from: $0.offset, count: $0.count) } }
 
@@ -22,7 +25,7 @@ extension RecordData {
     /// - Returns: nil if a read fails. The error is logged.
     func loaded(copies: Bool, _ environment: any NodeEnvironment) -> RecordData? {
         do throws(DiskError) {
-            guard copies, case .pieces(var pieces) = self else {
+            guard copies || isInClosedFile, case .pieces(var pieces) = self else {
                 for region in regions { try region.load() }
                 return self
             }

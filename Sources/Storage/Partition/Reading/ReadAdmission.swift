@@ -88,7 +88,7 @@ struct ReadAdmission {
 
     private func admitAsFollower(_ request: ReadRequest, leaderlessSince: Instant?) throws(StorageError) -> ReadOutcome {
         // A follower applies records only after its own sync. The error sends the client back to the leader.
-        if replica.hasSlowDisk { throw .notLeader(leader: nil) }
+        if replica.hasSickDisk { throw .notLeader(leader: nil) }
         if replica.leader != nil {
             if let epoch = request.currentLeaderEpoch {
                 if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }

@@ -156,8 +156,10 @@ struct ReplicaReader {
     /// Step 2 reads the records on a worker thread.
     private func readRecords(_ read: FileRead, indexed: [AbortedSpan]) {
         let (request, end) = (read.request, read.end)
+        let budget = log.openSegments.map { ResponseFiles(leases: $0.readers.leases, disk: partition.environment.disk) }
         partition.runSearch(read.search) { search throws(RecordLogError) in
-            try FoundRecords(search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch))
+            let found = try search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
+            return try FoundRecords(found, within: budget)
         } done: {
             respond(to: read, with: $0, indexed: indexed)
         }
@@ -189,8 +191,8 @@ private struct FoundRecords: Sendable {
     var nextOffset: Int64
 
     /// May read from the disk.
-    init(_ read: LogRead) throws(RecordLogError) {
-        records = try read.records()
+    init(_ read: LogRead, within budget: ResponseFiles? = nil) throws(RecordLogError) {
+        records = try read.records(within: budget)
         nextOffset = read.nextOffset
     }
 }
@@ -210,13 +212,13 @@ extension LogRead {
     private static var copiedBytesMax: Int { 16 << 10 }
 
     /// The records as part of a response. May read from the disk.
-    func records() throws(RecordLogError) -> RecordData {
+    func records(within budget: ResponseFiles? = nil) throws(RecordLogError) -> RecordData {
         switch body {
         case .empty: return .empty
         case .memory(let pieces): return pieces.count == 1 ? .bytes(pieces[0]) : .pieces(pieces.map { .bytes($0) })
         case .file(let region):
             if region.count <= Self.copiedBytesMax { return .bytes(try region.readBytes()) }
-            return .pieces([.file(DiskRegion(file: region.file.cached, offset: region.position, count: region.count))])
+            return .pieces([.file(DiskRegion(region, within: budget))])
         }
     }
 }
@@ -225,6 +227,7 @@ extension StorageError {
     init(_ error: RecordLogError) {
         switch error {
         case .offsetOutOfRange(_, let start, let end): self = .offsetOutOfRange(logStart: start, logEnd: end)
+        case .disk(let disk) where disk.kind == .tooManyFiles: self = .overloaded
         case .disk(let disk): self = disk.kind == .noSpace ? .diskFull : .corrupt(disk.description)
         default: self = .corrupt(error.description)
         }

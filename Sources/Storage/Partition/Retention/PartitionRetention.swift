@@ -122,7 +122,7 @@ package struct PartitionRetention {
 
     /// Deletes a follower's copies of archived records, because its disk is nearly full.
     ///
-    /// This is the one deletion that is not logged: a follower without space cannot receive the entry. It changes nothing that a client
+    /// This deletion is not logged: a follower without space cannot receive the entry. It changes nothing that a client
     /// can read, because the follower serves these records from the archive.
     package func dropArchivedCopies(at now: WallTime) {
         guard !partition.isLeading, partition.settings.archive != nil, !partition.replica.isBusyWithSnapshot else { return }
@@ -133,6 +133,13 @@ package struct PartitionRetention {
         var everything = PartitionLog.Retention(time: nil, bytes: 0)
         everything.endMax = end
         if let start = log.retentionCandidate(at: now, everything) { log.advanceLogStart(to: start, epochStart: partition.logStart) }
+    }
+
+    /// Deletes what the leader has deleted, on a follower that has no space for the entries that lead up to that deletion. The deletion is
+    /// committed, so the follower replays it before it can lead.
+    package func followDeletion(below leaderStart: Int64) {
+        guard !partition.isLeading, !partition.hasArchive, !partition.replica.isBusyWithSnapshot else { return }
+        log.advanceLogStart(to: leaderStart)
     }
 
     /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).

@@ -108,7 +108,7 @@ final class PartitionIntake: SnapshotIntake {
 
     private func emptyStage() {
         do throws(RecordLogError) {
-            try PartitionLog.remove(partition.environment.disk, directory: stage.directory)
+            try LogRemoval.remove(stage)
             stage = try snapshotter.openStage().log
             hasRecords = false
         } catch {
@@ -129,7 +129,7 @@ final class PartitionIntake: SnapshotIntake {
                 stage.closeLastSegment(ifStartingBelow: .max)
             }
         } catch {
-            if error.isDiskFull { throw .diskFull }
+            if error.isShortage { throw .diskFull }
             partition.environment.crash("Raft group \(partition.group): \(error)")
             throw .unusable("the disk failed")
         }

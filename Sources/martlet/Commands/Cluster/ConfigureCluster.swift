@@ -37,8 +37,9 @@ struct ConfigureCluster: AsyncParsableCommand {
         var value: String?
     }
 
-    /// Rejects Martlet's own settings and limits, which a node reads only when it starts. The cluster knows only Kafka's names.
+    /// Rejects Martlet's own settings and limits, which a node reads only when it starts. The catch-up rate is the exception.
     static func requireDynamic(_ keys: [String]) throws(CommandRefusal) {
+        let keys = keys.filter { $0 != BrokerConfigs.catchUpRate.name }
         guard let key = keys.first(where: { LimitKeys.all[$0] != nil || OwnKey(rawValue: $0) != nil }) else { return }
         throw CommandRefusal(
             "\(key) cannot change at run time: set it in the configuration of each node, and do a rolling restart (martlet cluster upgrade)"

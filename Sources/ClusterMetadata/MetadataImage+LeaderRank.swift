@@ -1,17 +1,8 @@
 package import Environment
-
-/// How well a node is suited to lead. The best comes first.
-package enum LeaderRank: Comparable, Sendable {
-    case suited
-    /// Clients of one of the cluster's listeners cannot reach it. It leads only where no suited node can.
-    case lacksListener
-    /// It is drained or leaving.
-    case inactive
-    /// Its security settings are weaker than the cluster's.
-    case servesNoClient
-}
+package import Replication
 
 extension MetadataImage {
+    /// The rank that follows from the node's settings alone.
     package func leaderRank(of node: NodeID) -> LeaderRank {
         let settings = security.nodes[node]
         if let settings, shortfall(of: settings) != nil { return .servesNoClient }
@@ -24,12 +15,6 @@ extension MetadataImage {
     package func leaderCandidates(among replicas: [NodeID]) -> [NodeID] {
         let suited = replicas.filter { leaderRank(of: $0) == .suited }
         return suited.isEmpty ? replicas.filter { leaderRank(of: $0) == .lacksListener } : suited
-    }
-
-    /// The first of the best replicas that rank above `node`; nil if there is none.
-    package func betterLeader(than node: NodeID, among replicas: [NodeID]) -> NodeID? {
-        let own = leaderRank(of: node)
-        return replicas.filter { leaderRank(of: $0) < own }.min { leaderRank(of: $0) < leaderRank(of: $1) }
     }
 
     /// Whether the clients of all the cluster's listeners can use the node.

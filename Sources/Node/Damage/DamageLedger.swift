@@ -1,0 +1,97 @@
+import Environment
+import Gateway
+import Storage
+
+/// Remembers a core's unrepaired damage across restarts. Each damaged range is an empty file, which needs no space on a full disk. After a
+/// restart the node reads these ranges, and so finds the damage again if it is still there.
+final class DamageLedger: CoreService {
+    private struct Entry: Hashable, Sendable {
+        var group: RaftGroupID
+        var offsets: Range<Int64>
+
+        var path: String { "\(DamageLedger.directory)/\(group)-\(offsets.lowerBound)-\(offsets.upperBound)" }
+    }
+
+    private static let directory = "damaged"
+    private static let interval: Duration = .milliseconds(500)
+
+    private let context: CoreContext
+    private let repairs: SegmentRepairs
+    private var stored: Set<Entry> = []
+    /// The entries from before the restart that have not been read yet.
+    private var unverified: [Entry] = []
+    /// Nil while a worker thread reads or writes.
+    private var next: Instant? = .origin
+    private var hasLoggedFailure = false
+
+    /// Blocks.
+    init(_ context: CoreContext, repairs: SegmentRepairs) throws(StartError) {
+        (self.context, self.repairs) = (context, repairs)
+        let disk = context.environment.disk
+        let names: [String]
+        do throws(DiskError) { names = try disk.exists(Self.directory) ? disk.list(Self.directory) : [] } catch { throw .disk(error) }
+        for name in names {
+            let numbers = name.split(separator: "-").compactMap { Int64($0) }
+            guard numbers.count == 3, numbers[1] <= numbers[2], context.owns(RaftGroupID(UInt64(numbers[0]))) else { continue }
+            unverified.append(Entry(group: RaftGroupID(UInt64(numbers[0])), offsets: numbers[1]..<numbers[2]))
+        }
+        stored = Set(unverified)
+        reportUnverified()
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        guard !stored.isEmpty || repairs.problem != nil else { return nil }
+        guard let due = next, due <= now else { return next }
+        next = now + Self.interval
+        // A replica that is closed has left the node, or has a problem of its own.
+        if context.node.hasCaughtUp { unverified.removeAll { context.engine.partition($0.group) == nil } }
+        reportUnverified()
+        if let entry = unverified.first(where: { context.engine.partition($0.group) != nil }) { verify(entry) } else { store() }
+        return next
+    }
+
+    private func reportUnverified() {
+        let text = "\(unverified.count) ranges of records were damaged before the restart, and are being checked"
+        let problem = NodeProblem(.damagedData, text, remedy: "run `martlet cluster status` again for the result")
+        context.node.problems.set("damage-\(context.index)-unverified", unverified.isEmpty ? nil : problem)
+    }
+
+    private func verify(_ entry: Entry) {
+        guard let partition = context.engine.partition(entry.group) else { return }
+        next = nil
+        KnownDamage(partition).verify(entry.offsets) { [weak self] isChecked in
+            guard let self else { return }
+            unverified.removeAll { $0 == entry }
+            if !isChecked { unverified.append(entry) }
+            next = isChecked ? .origin : context.environment.clock.now + Self.interval
+        }
+    }
+
+    private func store() {
+        // A repair is durable only when a checkpoint has removed the damaged file.
+        var wanted = stored.filter { context.engine.partition($0.group)?.hasFilesToRemove == true }.union(unverified)
+        for partition in repairs.groups.compactMap({ context.engine.partition($0) }) {
+            wanted.formUnion(KnownDamage(partition).offsets.map { Entry(group: partition.group, offsets: $0) })
+        }
+        guard wanted != stored else { return }
+        let (added, removed) = (wanted.subtracting(stored).map(\.path).sorted(), stored.subtracting(wanted).map(\.path).sorted())
+        next = nil
+        context.gateway.runtime.runOnLane(context.environment.backgroundLane) { environment -> DiskError? in
+            do throws(DiskError) {
+                try environment.disk.createDirectory(Self.directory)
+                for path in added { _ = try environment.disk.open(path, .create) }
+                for path in removed where try environment.disk.exists(path) { try environment.disk.remove(path) }
+                try environment.disk.syncPath(Self.directory)
+                return nil
+            } catch {
+                if error.kind == .syncFailed { environment.crash("recording damage: \(error)") }
+                return error
+            }
+        } done: { [weak self, wanted] failure in
+            guard let self else { return }
+            if let failure, !hasLoggedFailure { context.environment.log(.error, "cannot record the damage, and will retry: \(failure)") }
+            if failure == nil { stored = wanted }
+            (hasLoggedFailure, next) = (failure != nil, context.environment.clock.now + Self.interval)
+        }
+    }
+}

@@ -1,0 +1,163 @@
+public import Environment
+import Raft
+
+/// Applies the rule of fitness to the Raft groups of one core: the in-sync voter with the best ``LeaderRank`` leads, and among equals the
+/// preferred leader. Every leadership transfer begins here.
+///
+/// A transfer needs no write on the old leader: the target and one more healthy voter elect the new one.
+public struct LeaderChoice {
+    /// How long a leadership is not returned to the node that it came from. A stopping node gives away all its leaderships, and then stays
+    /// up briefly to redirect its clients.
+    private static let returnMin: Duration = .seconds(5)
+    /// A transfer stops all writes until its target has caught up, so the target must lag by less than this.
+    private static let targetLagMax: Duration = .seconds(1)
+
+    private let core: ReplicationCore
+
+    public init(_ core: ReplicationCore) { self.core = core }
+
+    // MARK: - Inputs
+
+    /// Sets the ranks that follow from the metadata. Steering acts on them gradually.
+    public func adopt(configured ranks: [NodeID: LeaderRank]) { core.ranking.configured = ranks.filter { $0.value != .suited } }
+
+    /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
+    /// - Parameter number: counts the calls.
+    public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {
+        guard core.mutant != .slowDiskKeepsLeadership else { return }
+        let (before, own) = (core.ranking.sick, core.voter.node)
+        var sick: [NodeID: LeaderRank] = [:]
+        for node in disks.slow { sick[node] = .slowDisk }
+        for node in unwritable { sick[node] = .cannotWrite }
+        (core.slowDisks, core.ranking.sick) = (disks, sick)
+        let hasNewSickNode = sick.keys.contains { before[$0] == nil }
+        guard hasNewSickNode || sick[own] != nil || before[own] != nil else { return }
+        // A repeated call only retries transfers. The other partitions adapt whenever they have work.
+        let skipsFollowers = sick == before && core.replicas.count > RaftLimits().groupsPerTurn
+        let shares = skipsFollowers ? core.replicas.count / RaftLimits().groupsPerTurn : 1
+        // Of many partitions, each call retries only a share.
+        for (place, group) in core.groups.enumerated() where !group.isPartition || place % shares == number % shares {
+            guard let replica = core.replica(group) else { continue }
+            if skipsFollowers, group.isPartition, replica.raft.look().role != .leader { continue }
+            adapt(replica)
+            if replica.raft.role == .leader {
+                if replica.raft.defersToOthers, !replica.raft.isTransferring { leaveSickNode(replica) }
+            } else if hasNewSickNode {
+                replaceLeader(of: replica)
+            }
+            if group == .metadata { core.markDirty(replica) }
+        }
+    }
+
+    // MARK: - Elections
+
+    /// The node that should campaign first in a Raft group that has just been opened.
+    public func firstCandidate(among replicas: [NodeID]) -> NodeID? {
+        replicas.filter { $0 == replicas.first || core.presence.isHere($0) }.min { core.ranking.rank(of: $0) < core.ranking.rank(of: $1) }
+    }
+
+    /// Sets how a member on this node behaves, from the present state of the disks and the group.
+    func adapt(_ replica: Replica) {
+        replica.raft.defersToOthers = core.ranking.shuns(core.voter.node, in: replica.configuration, core.presence)
+        // A controller matches entries to waiting requests by index alone, so it must learn that it is deposed before it applies more.
+        let isFollower = if case .follower = replica.announcedRole { true } else { false }
+        replica.raft.appliesBeforeSync = replica.group == .metadata && isFollower && core.ranking.sick[core.voter.node] != nil
+    }
+
+    private func hasVotedForHealthyPeer(_ replica: Replica) -> Bool {
+        guard let candidate = replica.raft.hardState.vote?.node else { return false }
+        return candidate != replica.node && core.presence.isHere(candidate) && core.ranking.sick[candidate] == nil
+    }
+
+    private func replaceLeader(of replica: Replica) {
+        let configuration = replica.raft.configuration
+        guard let leader = replica.raft.leader else {
+            // The transfer from the sick node can overtake its report. A campaign now would depose the member that this one has just voted
+            // for.
+            if hasVotedForHealthyPeer(replica), core.mutant != .slowDiskDelaysElection { return }
+            // The sick node may be a candidate whose vote never reaches its disk.
+            if configuration.voters.contains(where: { core.ranking.sick[$0.node] != nil }) { core.elect(replica) }
+            return
+        }
+        guard core.ranking.shuns(leader.node, in: configuration, core.presence) else { return }
+        // The leader's core may be blocked in a write to a segment. An awake follower then times out and campaigns.
+        replica.raft.wake()
+        core.markDirty(replica)
+    }
+
+    // MARK: - Transfers
+
+    /// Transfers to a fitter voter, or to the preferred leader if that is as fit as any.
+    /// - Returns: whether a transfer has begun.
+    func improve(_ replica: Replica, preferred: NodeID?) -> Bool {
+        // Whether a sick disk is a reason to transfer depends on the majority: see `leaveSickNode`.
+        let own = core.ranking.configured[core.voter.node] ?? .suited
+        guard own > .suited || preferred.map({ $0 != core.voter.node }) ?? false else { return false }
+        let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + Self.returnMin ? $0.node : nil }
+        let heirs = fittest(of: readyVoters(of: replica).filter { $0.id.node != giver }, in: replica)
+        guard let best = heirs.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
+        if let heir = heirs.first(where: { $0.id.node == preferred }) { return transfer(replica, toOneOf: [heir]) }
+        return best < own && transfer(replica, toOneOf: heirs)
+    }
+
+    private func leaveSickNode(_ replica: Replica) {
+        // A node that is online need not be the voter: it may have a new data directory. Only a member that responds can vote.
+        let healthy = replica.members.filter {
+            $0.state != .probe && core.presence.isHere($0.id.node) && core.ranking.sick[$0.id.node] == nil
+        }
+        guard replica.configuration.hasMajority(where: { voter in healthy.contains { $0.id == voter } }) else { return }
+        let fitter = readyVoters(of: replica).filter { rank(of: $0, in: replica) < core.ranking.rank(of: core.voter.node) }
+        transfer(replica, toOneOf: fittest(of: fitter, in: replica))
+    }
+
+    /// Transfers from a damaged replica to the first of the fittest nodes that have the damaged records.
+    func leaveDamagedReplica(_ replica: Replica, forOneOf nodes: [NodeID]) {
+        let ready = readyVoters(of: replica).filter { rank(of: $0, in: replica) <= .damaged }
+        let sources = nodes.compactMap { node in ready.first { $0.id.node == node } }
+        transfer(replica, toOneOf: Array(fittest(of: sources, in: replica).prefix(1)))
+    }
+
+    /// Transfers a leadership before this node stops. Called repeatedly until it is gone or the caller times out.
+    /// - Returns: whether this node still leads the group although another node could.
+    public func resign(from group: RaftGroupID) -> Bool {
+        guard let replica = core.replicas[group], replica.raft.role == .leader else { return false }
+        // The quorum check clears `isActive` until the next response, and a sleeping group gets none.
+        let heirs = replica.members.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !core.nodes.isLost($0.id.node) }
+        let ready = readyVoters(of: replica)
+        transfer(replica, toOneOf: fittest(of: ready.isEmpty ? heirs : ready, in: replica))
+        return !heirs.isEmpty
+    }
+
+    private func rank(of member: ReplicaStatus, in replica: Replica) -> LeaderRank {
+        max(core.ranking.rank(of: member.id.node), replica.isDamaged(on: member.id.node) ? .damaged : .suited)
+    }
+
+    private func fittest(of members: [ReplicaStatus], in replica: Replica) -> [ReplicaStatus] {
+        let best = members.map { rank(of: $0, in: replica) }.min()
+        return members.filter { rank(of: $0, in: replica) == best }
+    }
+
+    /// The other voters that could take over at once. Empty unless the replica leads.
+    private func readyVoters(of replica: Replica) -> [ReplicaStatus] {
+        let configuration = replica.configuration
+        return replica.members.filter {
+            configuration.voters.contains($0.id) && core.isClose($0, in: replica) && replica.lagTime(of: $0) < Self.targetLagMax
+                && !core.ranking.shuns($0.id.node, in: configuration, core.presence)
+        }
+    }
+
+    /// Transfers to one of the most up-to-date members. The choice depends on the group id, which spreads the groups over the nodes.
+    @discardableResult
+    private func transfer(_ replica: Replica, toOneOf heirs: [ReplicaStatus]) -> Bool {
+        guard let best = heirs.map(\.match).max() else { return false }
+        let complete = heirs.filter { $0.match == best }
+        do throws(TransferError) {
+            try replica.raft.transferLeadership(to: complete[Int(replica.group.rawValue % UInt64(complete.count))].id)
+            core.markDirty(replica)
+            return true
+        } catch {
+            core.environment.log(.debug, "Raft group \(replica.group): the leadership transfer is postponed: \(error)")
+            return false
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import Environment
+import Raft
+
+/// How fit a replica is to lead. The best comes first, and a replica has the worst rank that applies to it.
+public enum LeaderRank: Comparable, Sendable {
+    case suited
+    /// Clients of one of the cluster's listeners cannot reach its node.
+    case lacksListener
+    /// Its node is drained or leaving.
+    case inactive
+    /// Some of its records are damaged, and another replica has them.
+    case damaged
+    /// Its disk is much slower than those of the other nodes.
+    case slowDisk
+    /// Its node has run out of disk space, inodes or file descriptors.
+    case cannotWrite
+    /// Its node's security settings are weaker than the cluster's.
+    case servesNoClient
+}
+
+/// The ranks of all nodes, as one core knows them. ``LeaderChoice`` acts on them.
+struct LeaderRanking {
+    /// The ranks that follow from the metadata. A suited node has no entry.
+    var configured: [NodeID: LeaderRank] = [:]
+    /// The nodes whose disks are slow or cannot be written.
+    var sick: [NodeID: LeaderRank] = [:]
+
+    func rank(of node: NodeID) -> LeaderRank { max(configured[node] ?? .suited, sick[node] ?? .suited) }
+
+    /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an
+    /// election would also stop the reads.
+    func shuns(_ node: NodeID, in configuration: Configuration, _ presence: Presence) -> Bool {
+        guard sick[node] != nil else { return false }
+        func isHealthy(_ voter: VoterID) -> Bool { presence.isHere(voter.node) && sick[voter.node] == nil }
+        return configuration.hasMajority(where: isHealthy)
+            && configuration.voters.contains { isHealthy($0) && rank(of: $0.node) < rank(of: node) }
+    }
+
+    /// A voter's place in the order of campaigns: by rank, and within a rank rotated by the group id, which spreads the leaderships.
+    /// - Returns: nil if it is not a voter.
+    func place(of voter: VoterID, in group: RaftGroupID, _ configuration: Configuration, _ presence: Presence) -> Int? {
+        let online = configuration.voters.filter { presence.isHere($0.node) }
+        let own = rank(of: voter.node)
+        let equals = online.filter { rank(of: $0.node) == own }
+        guard let index = equals.firstIndex(of: voter) else { return nil }
+        let rotated = (index + equals.count - Int(group.rawValue % UInt64(equals.count))) % equals.count
+        return online.count { rank(of: $0.node) < own } + rotated
+    }
+}

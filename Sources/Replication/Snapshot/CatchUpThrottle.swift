@@ -1,0 +1,109 @@
+public import Environment
+import Synchronization
+
+/// Limits the rate of the records that the replicas of one core fetch and serve in snapshots. Confined to its core.
+///
+/// The node's own limit applies to all that it fetches. Kafka's replication throttle (KIP-73) applies to the listed replicas. As in Kafka,
+/// a replica that is in sync is never throttled.
+public final class CatchUpThrottle {
+    /// One direction of Kafka's throttle.
+    public struct Quota: Sendable {
+        let groups: Set<RaftGroupID>
+        let rate: Int64
+        let debt: ByteDebt
+
+        /// - Parameters:
+        ///   - rate: bytes per second.
+        ///   - debt: shared by all cores of the node.
+        public init(groups: Set<RaftGroupID>, rate: Int64, debt: ByteDebt) { (self.groups, self.rate, self.debt) = (groups, rate, debt) }
+    }
+
+    public var leader: Quota?
+    public var follower: Quota?
+    /// The groups that any node throttles. They have fetch slots of their own, so that they do not hold up the others.
+    public var throttledGroups: Set<RaftGroupID> = []
+    /// See ``SnapshotLimits/bytesPerSecond``.
+    public var bytesPerSecond: Int64
+
+    private let limits: SnapshotLimits
+    private let cores: Int64
+    private let debt = ByteDebt()
+    /// The newest request of each member that waits for the leader's quota.
+    private var held: [(request: SnapshotMessage, at: Instant)] = []
+    private(set) var nextRelease: Instant?
+
+    init(_ limits: SnapshotLimits, cores: Int) {
+        (self.limits, self.cores, bytesPerSecond) = (limits, Int64(cores), Int64(limits.bytesPerSecond))
+    }
+
+    private var coreRate: Int64 { max(1, bytesPerSecond / cores) }
+
+    // MARK: - Fetching
+
+    /// - Returns: when to check again; nil if the group may request records now.
+    func nextRequest(of group: RaftGroupID, at now: Instant) -> Instant? {
+        if let follower, follower.groups.contains(group), let due = follower.debt.nextCheck(rate: follower.rate, at: now) { return due }
+        return debt.nextCheck(rate: coreRate, at: now)
+    }
+
+    func noteFetched(_ bytes: Int, of group: RaftGroupID, at now: Instant) {
+        debt.add(bytes, rate: coreRate, at: now)
+        if let follower, follower.groups.contains(group) { follower.debt.add(bytes, rate: follower.rate, at: now) }
+    }
+
+    // MARK: - Serving
+
+    /// - Returns: the bytes to respond with; nil if the request is held until ``takeReleased(at:)`` returns it.
+    func admit(_ request: SnapshotMessage, at now: Instant) -> Int? {
+        guard let leader, leader.groups.contains(request.group) else { return limits.pieceBytesMax }
+        guard let due = leader.debt.nextCheck(rate: leader.rate, at: now) else {
+            // Small pieces keep the waits shorter than the timeout of a request.
+            return min(limits.pieceBytesMax, max(1, Int(leader.rate / 10)))
+        }
+        held.removeAll { $0.request.group == request.group && $0.request.from == request.from }
+        held.append((request, now))
+        nextRelease = due
+        return nil
+    }
+
+    func noteServed(_ bytes: Int, of group: RaftGroupID, at now: Instant) {
+        if let leader, leader.groups.contains(group) { leader.debt.add(bytes, rate: leader.rate, at: now) }
+    }
+
+    /// The held requests that may be served now, except those whose senders have stopped waiting.
+    func takeReleased(at now: Instant) -> [SnapshotMessage] {
+        guard let due = nextRelease, due <= now else { return [] }
+        held.removeAll { now - $0.at >= limits.answerMax }
+        nextRelease = held.isEmpty ? nil : leader.flatMap { $0.debt.nextCheck(rate: $0.rate, at: now) }
+        guard nextRelease == nil else { return [] }
+        defer { held = [] }
+        return held.map(\.request)
+    }
+}
+
+/// The bytes that were transferred ahead of a rate. Counting bytes instead of time lets a new rate apply at once. Any thread.
+public final class ByteDebt: Sendable {
+    /// The longest time until a changed rate is noticed, in seconds.
+    private static let checkMax = 0.25
+
+    private let state = Mutex<(bytes: Double, at: Instant)>((0, .origin))
+
+    public init() {}
+
+    /// - Returns: the new debt.
+    @discardableResult
+    func add(_ bytes: Int, rate: Int64, at now: Instant) -> Double {
+        state.withLock { state in
+            let repaid = Double(rate) * (max(.zero, now - state.at) / .seconds(1))
+            state = (max(0, state.bytes - repaid) + Double(bytes), max(now, state.at))
+            return state.bytes
+        }
+    }
+
+    /// - Returns: nil if the debt is repaid.
+    func nextCheck(rate: Int64, at now: Instant) -> Instant? {
+        let bytes = add(0, rate: rate, at: now)
+        guard rate > 0 else { return now + .seconds(Self.checkMax) }
+        return bytes < 1 ? nil : now + max(.microseconds(1), .seconds(min(Self.checkMax, bytes / Double(rate))))
+    }
+}

@@ -1,0 +1,50 @@
+import ClusterMetadata
+import Environment
+import Node
+import Replication
+import Storage
+import Testing
+
+@testable import Simulator
+
+/// Node 2 gets a replica of 100 kB from node 1.
+@Suite struct ThrottleTests {
+    private static let rates = ["leader.replication.throttled.rate", "follower.replication.throttled.rate", BrokerConfigs.catchUpRate.name]
+
+    private func beginMove(_ rate: String, _ value: String, leaders: String = "0:1", followers: String = "*") throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 2, mutant: nil) { $0.limits.snapshots.pieceBytesMax = 2000 }
+        let lists = ["leader.replication.throttled.replicas": leaders, "follower.replication.throttled.replicas": followers]
+        try cluster.createPartition(on: [1], configs: lists)
+        for _ in 0..<100 { _ = try cluster.append(.record(bytes: 930), on: 1).get() }
+        try set(rate, value, cluster)
+        try cluster.reassignPartition(to: [1, 2])
+        return cluster
+    }
+
+    private func set(_ name: String, _ value: String?, _ cluster: ScriptedCluster) throws {
+        try cluster.commit(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: name, value: value)]))
+    }
+
+    private func secondsUntilCopied(_ cluster: ScriptedCluster) throws -> Int64 {
+        let start = cluster.world.queue.now
+        try cluster.run(until: "node 2 has the records") { cluster.replica(on: 2)?.highWatermark == 100 }
+        return (cluster.world.queue.now - start) / 1_000_000_000
+    }
+
+    @Test(arguments: rates)
+    func aMoveRunsAtTheRate(rate: String) throws { #expect(9...11 ~= (try secondsUntilCopied(beginMove(rate, "10000")))) }
+
+    @Test(arguments: rates)
+    func aChangedRateAppliesToARunningMove(rate: String) throws {
+        let cluster = try beginMove(rate, "1")
+        try cluster.run(for: .seconds(8))
+        #expect(cluster.core(2)?.replication.snapshotProgress(of: cluster.partition) != nil)
+        try set(rate, nil, cluster)
+        #expect(try secondsUntilCopied(cluster) <= 1)
+    }
+
+    @Test(arguments: rates.prefix(2))
+    func onlyTheListedReplicasAreThrottled(rate: String) throws {
+        #expect(try secondsUntilCopied(beginMove(rate, "0", leaders: "0:2,1:1", followers: "0:1")) <= 1)
+    }
+}
