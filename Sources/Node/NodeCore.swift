@@ -86,7 +86,7 @@ package final class NodeCore: CoreBody {
             LogRetention(context, features: features, at: now),
             LogCompactor(context, features: features, at: now),
             selfRepair,
-            try DamageLedger(context, repairs: selfRepair.segments),
+            try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
             isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,
             isHome ? store.map { OwnerHeartbeatWriter(context, store: $0) } : nil,

@@ -8,8 +8,12 @@ final class DamageLedger: CoreService {
     private struct Entry: Hashable, Sendable {
         var group: RaftGroupID
         var offsets: Range<Int64>
+        /// The records are readable, but other replicas have different ones.
+        var isDisputed = false
 
-        var path: String { "\(DamageLedger.directory)/\(group)-\(offsets.lowerBound)-\(offsets.upperBound)" }
+        var path: String {
+            "\(DamageLedger.directory)/\(group)-\(offsets.lowerBound)-\(offsets.upperBound)\(isDisputed ? "-disputed" : "")"
+        }
     }
 
     private static let directory = "damaged"
@@ -17,6 +21,7 @@ final class DamageLedger: CoreService {
 
     private let context: CoreContext
     private let repairs: SegmentRepairs
+    private let disputes: ReplicaDisputes
     private var stored: Set<Entry> = []
     /// The entries from before the restart that have not been read yet.
     private var unverified: [Entry] = []
@@ -25,29 +30,36 @@ final class DamageLedger: CoreService {
     private var hasLoggedFailure = false
 
     /// Blocks.
-    init(_ context: CoreContext, repairs: SegmentRepairs) throws(StartError) {
-        (self.context, self.repairs) = (context, repairs)
+    init(_ context: CoreContext, repairs: SegmentRepairs, disputes: ReplicaDisputes) throws(StartError) {
+        (self.context, self.repairs, self.disputes) = (context, repairs, disputes)
         let disk = context.environment.disk
         let names: [String]
         do throws(DiskError) { names = try disk.exists(Self.directory) ? disk.list(Self.directory) : [] } catch { throw .disk(error) }
         for name in names {
             let numbers = name.split(separator: "-").compactMap { Int64($0) }
             guard numbers.count == 3, numbers[1] <= numbers[2], context.owns(RaftGroupID(UInt64(numbers[0]))) else { continue }
-            unverified.append(Entry(group: RaftGroupID(UInt64(numbers[0])), offsets: numbers[1]..<numbers[2]))
+            unverified.append(
+                Entry(group: RaftGroupID(UInt64(numbers[0])), offsets: numbers[1]..<numbers[2], isDisputed: name.hasSuffix("-disputed")))
         }
         stored = Set(unverified)
         reportUnverified()
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard !stored.isEmpty || repairs.problem != nil else { return nil }
+        guard !stored.isEmpty || repairs.problem != nil || !disputes.isEmpty else { return nil }
         guard let due = next, due <= now else { return next }
         next = now + Self.interval
         // A replica that is closed has left the node, or has a problem of its own.
         if context.node.hasCaughtUp { unverified.removeAll { context.engine.partition($0.group) == nil } }
         reportUnverified()
-        if let entry = unverified.first(where: { context.engine.partition($0.group) != nil }) { verify(entry) } else { store() }
+        if let entry = unverified.first(where: isVerifiable) { verify(entry) } else { store() }
         return next
+    }
+
+    /// A comparison needs the cluster's feature level, and the records that the journal replays.
+    private func isVerifiable(_ entry: Entry) -> Bool {
+        guard let partition = context.engine.partition(entry.group) else { return false }
+        return !entry.isDisputed || context.node.hasCaughtUp && partition.highWatermark >= entry.offsets.lowerBound
     }
 
     private func reportUnverified() {
@@ -58,6 +70,10 @@ final class DamageLedger: CoreService {
 
     private func verify(_ entry: Entry) {
         guard let partition = context.engine.partition(entry.group) else { return }
+        guard !entry.isDisputed else {
+            disputes.open(entry.offsets, of: partition)
+            return unverified.removeAll { $0 == entry }
+        }
         next = nil
         KnownDamage(partition).verify(entry.offsets) { [weak self] isChecked in
             guard let self else { return }
@@ -73,6 +89,7 @@ final class DamageLedger: CoreService {
         for partition in repairs.groups.compactMap({ context.engine.partition($0) }) {
             wanted.formUnion(KnownDamage(partition).offsets.map { Entry(group: partition.group, offsets: $0) })
         }
+        wanted.formUnion(disputes.openOffsets.map { Entry(group: $0.key, offsets: $0.value, isDisputed: true) })
         guard wanted != stored else { return }
         let (added, removed) = (wanted.subtracting(stored).map(\.path).sorted(), stored.subtracting(wanted).map(\.path).sorted())
         next = nil

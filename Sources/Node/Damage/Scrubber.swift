@@ -109,7 +109,7 @@ final class Scrubber {
     }
 
     /// Blocks.
-    /// - Returns: nil if the checkpoint of the metadata or of a coordinator shard is intact.
+    /// - Returns: nil if the checkpoint of the metadata or of a coordinator shard is intact, or cannot be opened now.
     private static func checkpointFailure(of group: RaftGroupID, isTransactions: Bool, on disk: any Disk) -> String? {
         do throws(ImageCheckpointError) {
             let exists =
@@ -122,7 +122,7 @@ final class Scrubber {
                 }
             return exists ? nil : "missing"
         } catch {
-            if case .disk(let error) = error { return "unreadable (\(error))" }
+            if case .disk(let error) = error { return error.isShortage ? nil : "unreadable (\(error))" }
             return "damaged"
         }
     }

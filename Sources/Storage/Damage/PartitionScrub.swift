@@ -73,7 +73,7 @@ package final class PartitionScrub {
         partition.replica.offCore(on: partition.environment.backgroundLane) { () -> Result<Void, RecordLogError> in
             Result(catching: check)
         } done: { [self] result in
-            guard case .failure(let error) = result, !partition.isRemoved else { return done(.read(bytes: 0)) }
+            guard case .failure(let error) = result, !error.isShortage, !partition.isRemoved else { return done(.read(bytes: 0)) }
             log("\(error); the manifest is written again")
             partition.log.noteManifestLost()
             done(.manifestLost)

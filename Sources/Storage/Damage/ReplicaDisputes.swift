@@ -37,6 +37,11 @@ package final class ReplicaDisputes {
         (self.environment, self.core, self.peers) = (environment, core, peers)
     }
 
+    package var isEmpty: Bool { disputes.isEmpty }
+
+    /// The offsets of each partition that are not known to agree.
+    package var openOffsets: [RaftGroupID: Range<Int64>] { disputes.mapValues(\.offsets) }
+
     /// Has these offsets compared with all other voters.
     package func open(_ offsets: Range<Int64>, of partition: Partition) { open(offsets, in: partition.state) }
 
