@@ -1,12 +1,12 @@
 import Environment
 import KafkaRecords
 import NIOCore
-import Node
 import NodeFixtures
 import RecordLog
 import Simulator
 import Testing
 
+@testable import Node
 @testable import Storage
 
 /// Replicas whose batches are intact, but not the same.
@@ -68,6 +68,17 @@ import Testing
         #expect(try committed(on: 1) == Self.all && committed(on: 2)[1] == "b=wrong")
         try move(to: [1, 3])
         try cluster.run(until: "the problem ends") { [1, 2, 3].allSatisfy { problems(on: $0).isEmpty } }
+    }
+
+    /// Node 2 does not scrub, and node 1 is down when node 2 starts.
+    @Test func aRestartDoesNotForgetADifference() throws {
+        try diverge(on: 2, of: [1, 2])
+        try cluster.run(until: "node 2 reports it") { !problems(on: 2).isEmpty }
+        cluster.members[2]?.node.checkpointAll {}
+        try cluster.advance(by: .seconds(1))
+        for node in [1, 2] as [Int32] { try cluster.stop(node) }
+        try cluster.start(2)
+        try cluster.run(until: "node 2 compares again") { cluster.members[2]?.cores.contains { !$0.selfRepair.disputes.isEmpty } == true }
     }
 
     @Test func aLeaderWithOtherTransactionsStepsDownAndAsksForARebuild() throws {
