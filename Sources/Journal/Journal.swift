@@ -79,15 +79,29 @@ public final class Journal: Sendable {
     ///   - lane: where writes and syncs will run.
     ///   - random: generates the generations that invalidate bytes from earlier uses of a file. Use a different seed for each opening.
     ///   - clock: measures how long syncs take.
-    /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. A damaged journal is left unchanged.
+    ///   - review: gets the journal's end before any file changes, and returns whether to open in spite of a loss. With it, the journal
+    ///     also keeps a ``DurableMark``.
+    /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. The journal is then left unchanged.
     public static func open(
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
-        clock: (any Environment.Clock)? = nil, client: any JournalClient
+        clock: (any Environment.Clock)? = nil, client: any JournalClient, review: ((JournalEnd) -> Bool)? = nil
     ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
         var recovery = JournalRecovery(disk: disk, directory: directory, acceptsTornTail: mutant == .tornTailAccepted)
-        try recovery.scan()
+        let mark = review.map { _ in DurableMark(ofJournalIn: directory, on: disk) }
+        let durable: UInt64
+        do { durable = try mark?.read() ?? 0 } catch { throw JournalError(error) }
+        try recovery.scan(durable: durable)
+        let acceptsLoss = review?(recovery.end) ?? false
+        var repairs: [JournalBatch] = []
+        if let loss = recovery.loss {
+            guard acceptsLoss else { throw loss }
+            repairs = [try recovery.salvage()]
+            do { try mark?.remove() } catch { throw JournalError(error) }
+        }
         let groups = try recovery.groups()
         var writer = try JournalWriter(recovery, limits: limits, random: random, mutant: mutant)
+        writer.mark = mark
+        if let written = try writer.write(repairs) { try writer.sync(written, clock: nil) }
         let freeBytes: Int64
         do { freeBytes = try disk.freeBytes() } catch { throw JournalError(error) }
         try writer.noteFree(freeBytes)

@@ -26,17 +26,8 @@ public enum JournalError: Error, Sendable, Equatable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .disk(let text), .tooManyFiles(let text): text
-        case .damaged(let file, let offset, let reason):
-            """
-            \(file): damaged at offset \(offset) (\(reason)), in data that was known to be durable. Acknowledged entries may be lost, so \
-            this node does not start. Start it with an empty data directory: it then replicates everything from the other nodes. Restore \
-            a single-node cluster from a backup.
-            """
-        case .missing(let file):
-            """
-            \(file): missing. Acknowledged entries may be lost, so this node does not start. Start it with an empty data directory: it \
-            then replicates everything from the other nodes. Restore a single-node cluster from a backup.
-            """
+        case .damaged(let file, let offset, let reason): "\(file): damaged at offset \(offset) (\(reason)), in data that was synced"
+        case .missing(let file): "\(file): missing"
         case .notUnderstood(let file, let offset, let reason):
             "\(file): at offset \(offset): \(reason). Was this written by a newer version?"
         case .inconsistent(let group, let reason): "journal of Raft group \(group): \(reason)"

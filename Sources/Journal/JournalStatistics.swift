@@ -5,6 +5,8 @@ public struct JournalStatistics: Sendable, Equatable {
     /// Gathered writes, each followed by one sync.
     public var flushes = 0
     public var batches = 0
+    /// The number of the last synced flush. It continues across restarts.
+    public var durableFlush: UInt64 = 0
     /// How long syncs took. Empty if the journal has no clock.
     public var syncs = DurationHistogram()
     /// Bytes written, with headers and padding.

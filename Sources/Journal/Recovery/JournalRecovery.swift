@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 public import Raft
 
-/// Reads the journal at startup. It does not modify any file.
+/// Reads the journal at startup. Only ``salvage()`` modifies files.
 struct JournalRecovery {
     let disk: any Disk
     let directory: String
@@ -19,6 +19,10 @@ struct JournalRecovery {
     /// Former segment files, for reuse.
     private(set) var spares: [UInt64] = []
     private(set) var tornBytes: Int64 = 0
+    /// Whether the log ends with traces of a flush that cannot be read.
+    private(set) var isTorn = false
+    /// The first proof that synced data is damaged or missing.
+    private(set) var loss: JournalError?
 
     init(disk: any Disk, directory: String, acceptsTornTail: Bool) {
         self.disk = disk
@@ -28,12 +32,15 @@ struct JournalRecovery {
 
     func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 
-    /// First pass: validates and indexes every record of every segment. Finds the end of the log, or throws if there is damage.
-    mutating func scan() throws(JournalError) {
+    /// First pass: validates and indexes every record of every segment. Finds the end of the log, which is before any damage.
+    /// - Parameter durable: a flush that is known to have been synced.
+    mutating func scan(durable: UInt64) throws(JournalError) {
         let numbers = try list()
         var expected: UInt64?
         var oldestNeeded: UInt64 = 0
-        for (number, next) in zip(numbers, numbers.dropFirst()) where next != number + 1 { throw .missing(file: path(number + 1)) }
+        for (number, next) in zip(numbers, numbers.dropFirst()) where next != number + 1 {
+            loss = loss ?? .missing(file: path(number + 1))
+        }
         for (place, number) in numbers.enumerated() {
             var segment = try self.segment(number, expected: expected)
             index.begin(segment: number)
@@ -55,13 +62,40 @@ struct JournalRecovery {
                     continue
                 }
             }
-            try refuseIfDamaged(segment, stop, later: numbers[(place + 1)...])
+            if loss == nil, try isDamaged(segment, stop, later: numbers[(place + 1)...]) {
+                loss = .damaged(file: segment.path, offset: stop.position, reason: stop.reason)
+            }
+            isTorn = try segment.hasTrace(ofFlush: expected ?? 1, at: stop.position)
+            if !isTorn, place + 1 < numbers.count {
+                isTorn = try self.segment(numbers[place + 1], expected: expected).hasTrace(ofFlush: expected ?? 1, at: 0)
+            }
             unused = Array(numbers[(place + 1)...])
             if let torn = try segment.header(at: stop.position), torn.sequence == expected ?? 1 { tornBytes = torn.length }
             break
         }
         nextSequence = expected ?? 1
-        if let first = numbers.first, oldestNeeded > 0, oldestNeeded < first { throw .missing(file: path(oldestNeeded)) }
+        if let first = numbers.first, oldestNeeded > 0, oldestNeeded < first { loss = loss ?? .missing(file: path(oldestNeeded)) }
+        guard loss == nil else { return }
+        if durable >= nextSequence {
+            let reason = "the last \(durable - nextSequence + 1) of its \(durable) writes cannot be read"
+            loss = tail.map { .damaged(file: path($0.segment), offset: $0.end, reason: reason) } ?? .missing(file: directory)
+        } else if let broken = groupsWithGaps.first {
+            loss = .inconsistent(group: broken.group, reason: "entries after \(broken.releasedIndex) are missing")
+        }
+    }
+
+    var end: JournalEnd { JournalEnd(condition: loss.map { .lost($0) } ?? (isTorn ? .torn : .intact), lastFlush: nextSequence - 1) }
+
+    private var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
+
+    /// Gives up what the loss has made unusable.
+    /// - Returns: the first batch to write. It drops the entries that no longer continue their groups' logs.
+    mutating func salvage() throws(JournalError) -> JournalBatch {
+        do { try cutAtDamage() } catch { throw JournalError(error) }
+        (unused, spares) = ([], [])
+        var batch = JournalBatch(core: 0, id: nil, priority: .control)
+        for places in groupsWithGaps { batch.restart(places.group, after: places.released?.position ?? .zero) }
+        return batch
     }
 
     private mutating func list() throws(JournalError) -> [UInt64] {
@@ -88,17 +122,13 @@ struct JournalRecovery {
     }
 
     /// Distinguishes damage from a torn tail. If a newer flush follows the unreadable bytes, they were durable, so they are damaged.
-    private func refuseIfDamaged(_ scan: SegmentScan, _ stop: SegmentScan.Stop, later: ArraySlice<UInt64>) throws(JournalError) {
-        if try scan.youngerFlush(from: stop.position) != nil {
-            throw .damaged(file: scan.path, offset: stop.position, reason: stop.reason)
-        }
+    private func isDamaged(_ scan: SegmentScan, _ stop: SegmentScan.Stop, later: ArraySlice<UInt64>) throws(JournalError) -> Bool {
+        if try scan.youngerFlush(from: stop.position) != nil { return true }
         for number in later {
             // If no flush could be read so far, any flush counts as newer.
-            let segment = try self.segment(number, expected: scan.nextSequence ?? 0)
-            if try segment.youngerFlush(from: 0) != nil {
-                throw .damaged(file: scan.path, offset: stop.position, reason: stop.reason)
-            }
+            if try segment(number, expected: scan.nextSequence ?? 0).youngerFlush(from: 0) != nil { return true }
         }
+        return false
     }
 
     /// Second pass: reads the live entries.
@@ -106,19 +136,9 @@ struct JournalRecovery {
         var wanted: [LiveEntryReader.Wanted] = []
         var counts = [Int](repeating: 0, count: index.places.count)
         for (slot, places) in index.places.enumerated() {
-            guard let places else { continue }
-            var next = places.releasedIndex.next
-            for place in places.entries {
-                guard place.first == next else {
-                    throw .inconsistent(group: places.group, reason: "entry \(next) is missing: the next is \(place.first)")
-                }
-                next = place.last.next
-                wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group))
-            }
-            if let first = places.entries.first {
-                // The indexes are consecutive and their records fit in memory, so the difference fits in an `Int`.
-                counts[slot] = Int(clamping: next.rawValue - first.first.rawValue)
-            }
+            guard let places, !places.hasGap else { continue }
+            for place in places.entries { wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group)) }
+            counts[slot] = places.entryCount
         }
         wanted.sort { ($0.place.segment, $0.place.position) < ($1.place.segment, $1.place.position) }
         var entries = counts.map { count in
@@ -139,6 +159,13 @@ struct JournalRecovery {
             result[places.group] = recovered
         }
         return result
+    }
+}
+
+extension GroupPlaces {
+    /// Whether an entry between the released ones and the last one is missing.
+    fileprivate var hasGap: Bool {
+        entries.indices.contains { entries[$0].first != ($0 == 0 ? releasedIndex : entries[$0 - 1].last).next }
     }
 }
 

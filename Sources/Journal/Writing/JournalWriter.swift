@@ -30,6 +30,8 @@ struct JournalWriter: Sendable {
     /// Nil if segment files are overwritten in place, so that preallocation is enough on a full disk.
     private var reserve: SpaceReserve?
     private var scratch: [UInt8] = []
+    /// Nil if the host does not review how the journal ends.
+    var mark: DurableMark?
     /// How many flushes to skip before trying to re-append again, after an attempt found nothing to move.
     private var reappendPause = 0
     /// The groups to checkpoint that the client has not been notified of, and the number of flushes until the next check.
@@ -53,6 +55,8 @@ struct JournalWriter: Sendable {
         nextSequence = recovery.nextSequence
         generation = self.random.next()
         statistics.tornBytesCut = recovery.tornBytes
+        // The first flush after a loss drops entries that have gaps, so it must not move them.
+        if recovery.loss != nil { reappendPause = 1 }
         spares = recovery.spares.map { [directory] in directory + "/" + SegmentName.spare($0) }
         do throws(DiskError) {
             try Self.makeDirectory(directory, on: disk)
@@ -186,6 +190,7 @@ struct JournalWriter: Sendable {
             try file.sync()
             if let begun, let clock { statistics.syncs.note(nanoseconds: clock.now.nanoseconds - begun.nanoseconds) }
             durable = (segment, end)
+            try mark?.advance(to: nextSequence - 1)
             durableOldest = written.oldestSegment
             try recycle()
         } catch { throw JournalError(error) }
@@ -358,6 +363,7 @@ struct JournalWriter: Sendable {
     // MARK: Statistics
 
     private mutating func updateStatistics() {
+        statistics.durableFlush = nextSequence - 1
         statistics.segments = index.segments.count
         statistics.totalBytes = index.totalBytes
         // While checkpoints are wanted, check again after each release, and otherwise every 16 flushes.
