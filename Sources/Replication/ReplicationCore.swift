@@ -51,6 +51,7 @@ public final class ReplicationCore {
     var announcements = LeaderAnnouncements()
     var submissions: JournalSubmissions
     let checkpointer: Checkpointer
+    public private(set) lazy var quarantine = Quarantine(self)
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
     var tally = ReplicationTally()
@@ -217,10 +218,7 @@ public final class ReplicationCore {
         }
         replica.raft.takeReady(into: &ready)
         if replica.waits == nil { progress.watch(replica) }
-        if let violation = ready.violation {
-            environment.crash("Raft group \(replica.group): this node detected a violation of a Raft invariant: \(violation)")
-            return
-        }
+        if let violation = ready.violation { return quarantine.handle(violation, of: replica.group) }
         if let observer, let leadership = ready.leadership { observer.changed(leadership, of: replica.group) }
         route(&ready.messages, of: replica.group)
         if ready.installed != nil { replica.installedToken = ready.token }
@@ -357,6 +355,7 @@ public final class ReplicationCore {
             guard let replica = replicas[message.group] else { continue }
             var message = message.message
             adaptToSickDisk(replica)
+            guard quarantine.admits(&message, for: replica) else { continue }
             if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Drop entries that the journal has no space for. The leader sends them again.

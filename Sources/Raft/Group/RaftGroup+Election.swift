@@ -30,7 +30,7 @@ extension RaftGroup {
     /// True for a voter, and for one whose removal is uncommitted: its log may be the only one that can win (thesis §4.2.2). Such a member
     /// leads without counting itself, commits its removal and steps down.
     var mayCampaign: Bool {
-        if isInstalling || arrival.isPresent { return false }
+        if isInstalling || abstains || arrival.isPresent { return false }
         if membership.current.isVoter(id) { return true }
         return configurationIndex > commit && membership.previous?.isVoter(id) == true
     }
@@ -115,10 +115,4 @@ struct Belated: Sendable {
     var candidate: VoterID
     var term: Term
     var last: LogPosition
-}
-
-/// A voter's response in the current election.
-struct Ballot: Sendable {
-    var voter: VoterID
-    var isGranted: Bool
 }

@@ -5,6 +5,7 @@ extension RaftGroup {
     mutating func receiveAppend(_ append: Append, from sender: VoterID) {
         if arrival.isPresent { noteArrival(append) }
         let match = append.entries.last?.index ?? append.previous.index
+        if log.contradicts(append.previous, committed: commit) { return violation = .committedOverwritten(at: append.previous.index) }
         if match <= commit {
             // A late or duplicate append. The log matches the leader's through `commit`.
             return sendBound(to: sender, .appendResponse(.accepted(match: commit)))

@@ -49,26 +49,4 @@ extension RaftGroup {
         }
     }
 
-    enum Outcome { case won, lost, open }
-
-    /// The outcome according to the votes received so far.
-    func electionOutcome() -> Outcome {
-        let configuration = membership.current
-        let incoming = outcome(among: configuration.voters)
-        if !configuration.isJoint || incoming == .lost { return incoming }
-        let outgoing = outcome(among: configuration.outgoing)
-        if outgoing == .lost { return .lost }
-        return incoming == .won && outgoing == .won ? .won : .open
-    }
-
-    private func outcome(among voters: [VoterID]) -> Outcome {
-        let quorum = voters.count / 2 + 1
-        var granted = 0
-        var refused = 0
-        for ballot in ballots where voters.contains(ballot.voter) {
-            if ballot.isGranted { granted += 1 } else { refused += 1 }
-        }
-        if granted >= quorum { return .won }
-        return voters.count - refused < quorum ? .lost : .open
-    }
 }

@@ -86,9 +86,7 @@ extension RaftGroup {
         case .rejected(let previous, let hint):
             if hint.index < leading.progress[i].match, !membership.current.isVoter(sender) {
                 // A learner rejoined without its log, or the response is stale. Resetting is safe: no quorum counts a learner's entries.
-                leading.progress[i].match = .zero
-                leading.progress[i].becomeProbe()
-                leading.progress[i].next = hint.index.next
+                leading.progress[i].restart(at: hint.index.next)
                 leading.wantsFlush = true
                 return wakeIfAsleep()
             }

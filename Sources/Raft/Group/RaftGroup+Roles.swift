@@ -72,7 +72,7 @@ extension RaftGroup {
     }
 
     mutating func decideElection() {
-        switch electionOutcome() {
+        switch ElectionOutcome(ballots, membership.current) {
         case .open: break
         case .lost: becomeFollower(term, leader: nil)
         case .won:

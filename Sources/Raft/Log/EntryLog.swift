@@ -143,3 +143,12 @@ struct EntryLog: Sendable {
 
     private func offset(of index: LogIndex) -> Int { head + Int(index.rawValue - start.index.rawValue) - 1 }
 }
+
+extension EntryLog {
+    /// Whether a log with an entry at `position` differs from this one at or before the committed index. Terms never decrease, so a later
+    /// term proves that even for a compacted entry.
+    func contradicts(_ position: LogPosition, committed: LogIndex) -> Bool {
+        guard position.index <= committed else { return false }
+        return term(at: position.index).map { $0 != position.term } ?? (position.term > start.term)
+    }
+}

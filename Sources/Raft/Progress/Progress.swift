@@ -42,6 +42,13 @@ struct Progress: Sendable {
         inFlight.removeAll(keepingCapacity: true)
     }
 
+    /// Forgets what the member has acknowledged, and probes its log before `next`.
+    mutating func restart(at next: LogIndex) {
+        match = .zero
+        becomeProbe()
+        self.next = next
+    }
+
     mutating func becomeReplicate() {
         next = match.next
         state = .replicate

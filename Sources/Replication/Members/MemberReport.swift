@@ -11,6 +11,10 @@ public struct MemberReport: Hashable, Sendable {
     public var last: LogPosition
     /// Whether the member is the leader or knows one.
     public var isLed: Bool
+    /// Whether the replica is in ``Quarantine``, and may still leave it by itself.
+    public var isQuarantined = false
+    /// Whether the replica has lost data that the other replicas cannot vouch for (``QuarantineVerdict/needsRecovery``).
+    public var needsRecovery = false
 
     public init(group: RaftGroupID, member: VoterID, voters: [VoterID], last: LogPosition, isLed: Bool) {
         self.group = group
@@ -18,6 +22,15 @@ public struct MemberReport: Hashable, Sendable {
         self.voters = voters
         self.last = last
         self.isLed = isLed
+    }
+
+    fileprivate init(_ replica: Replica, _ quarantine: Quarantine) {
+        let configuration = replica.configuration
+        self.init(
+            group: replica.group, member: replica.raft.id, voters: Set(configuration.voters + configuration.outgoing).sorted(),
+            last: replica.raft.last, isLed: replica.leader != nil)
+        needsRecovery = quarantine.verdict(of: group) == .needsRecovery
+        isQuarantined = quarantine.contains(group) && !needsRecovery
     }
 }
 
@@ -28,17 +41,14 @@ extension ReplicationCore {
             // It still has its vote and its entries, so a recovery must not count it as lost.
             return closedReplicas[group].map { MemberReport(group: group, member: voter, voters: [], last: $0, isLed: false) }
         }
-        let configuration = replica.raft.configuration
-        return MemberReport(
-            group: group, member: voter, voters: Array(Set(configuration.voters + configuration.outgoing)).sorted(),
-            last: replica.raft.last,
-            isLed: replica.raft.leader != nil)
+        return MemberReport(replica, quarantine)
     }
 
     /// Continues a group from this node's log, after an operator has declared its majority permanently lost. See
     /// ``RaftGroup/refound(after:notice:)``.
     public func refound(_ group: RaftGroupID, after term: Term) {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }
+        guard quarantine.releaseForRecovery(group) else { return }
         environment.log(
             .warning,
             "Raft group \(group) continues with the \(replica.raft.last.index) entries on this node: entries that only the lost disks held are lost"
@@ -46,4 +56,10 @@ extension ReplicationCore {
         replica.raft.refound(after: term, notice: replica.machine.noticeOfUncleanElection())
         markDirty(replica)
     }
+}
+
+extension Term {
+    /// Minutes since the Unix epoch, as a lower bound for the term of an unclean election. An empty disk has no term, and clients reject
+    /// leader epochs that decrease. Groups elect less than once a minute on average, so this exceeds the lost term.
+    public init(afterLossAt time: WallTime) { self.init(UInt64(max(0, time.milliseconds / 60_000))) }
 }

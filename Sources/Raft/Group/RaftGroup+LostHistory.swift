@@ -1,0 +1,24 @@
+public import Environment
+
+/// What the host needs to bring back a member that has lost part of its durable state.
+extension RaftGroup {
+    /// Stops leading and campaigning. The member gives no vote in `term`, or in its own term if that is later: it may have voted already.
+    public mutating func abstain(in term: Term) {
+        if case .commitBeyondLog = violation { violation = nil }
+        becomeFollower(max(term, self.term), leader: nil)
+        (abstains, vote, hardStateDirty) = (true, vote ?? id, true)
+    }
+
+    /// Whether the term, the vote and a log that is at least as up to date as `position` are durable.
+    public func isDurable(through position: LogPosition) -> Bool {
+        guard !hardStateDirty, writes.durableSequence >= hardStateSequence, let term = log.term(at: stable) else { return false }
+        return LogPosition(index: stable, term: term).isAtLeastAsUpToDate(as: position)
+    }
+
+    /// Makes a leader forget what `member` has acknowledged.
+    public mutating func forgetProgress(of member: VoterID) {
+        guard let i = leading.progressIndex(member) else { return }
+        leading.progress[i].restart(at: log.last.index.next)
+        wakeIfAsleep()
+    }
+}
