@@ -73,7 +73,7 @@ public enum ImageCheckpointError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .disk(let error): error.description
         case .damaged(let path):
-            "\(path): the checkpoint is damaged; start this node with an empty data directory, or restore a single-node cluster from a backup"
+            "\(path): the checkpoint is damaged"
         case .unreadable(let path, let error): "\(path): \(error)"
         }
     }

@@ -21,6 +21,12 @@ public struct NodeProblem: Sendable, Equatable {
         /// Degraded: A node has found damaged data on its disk. Remedy: Wait for the repair, and replace the disk if this recurs. If no
         /// copy is intact, follow the advice in the message.
         case damagedData = "damaged_data"
+        /// Degraded: A node has a damaged journal or checkpoint, or its disk was rolled back. Its replicas do not vote until they have
+        /// caught up. Remedy: Start all other nodes, and wait. Do not empty the node. The message says if a recovery is needed.
+        case lostHistory = "lost_history"
+        /// Degraded: A node of another cluster takes this cluster's nodes for its peers. One of the two was probably bootstrapped by
+        /// mistake. Remedy: Decide which has your data, and restart the other's nodes with empty data directories and `--join-only`.
+        case secondCluster = "second_cluster"
         /// Degraded: Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage.
         /// Remedy: Put the objects back, or see docs/operate/recovery.md.
         case archiveIncomplete = "archive_incomplete"

@@ -19,6 +19,8 @@ package final class Node: Sendable {
     package let gateway: GatewayShared
     package let budget: NodeBudget
     let journal: Journal
+    package let history: NodeHistory
+    let gate: PeerGate
     let peers: any PeerLinks
     /// The liveness of the other nodes, as seen from this one.
     package let nodes = PeerTable()
@@ -108,26 +110,32 @@ package final class Node: Sendable {
             security: configuration.security,
             health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
-        do throws(ImageCheckpointError) {
-            metadataCheckpoint = try MetadataCheckpoint.read(from: environment.disk, directory: MetadataMachine.directory)
-        } catch {
-            throw .checkpoint(error)
+        let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
+        (self.history, gate) = (history, PeerGate(history.ledger.current))
+        metadataCheckpoint = try history.readCheckpoint { () throws(ImageCheckpointError) in
+            try MetadataCheckpoint.read(from: environment.disk, directory: MetadataMachine.directory)
         }
         if let objection = metadataCheckpoint?.image.objection(to: configuration.id, knowing: configuration.features) {
             throw .featureLevel(objection)
         }
         if let image = metadataCheckpoint?.image { gateway.metadata.publish(image) }
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
+        var refusal: StartError?
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
-                mutant: configuration.mutant, clock: environment.clock, client: client)
+                mutant: configuration.mutant, clock: environment.clock, client: client
+            ) { end in
+                do throws(StartError) { try history.review(end) } catch { refusal = error }
+                return refusal == nil
+            }
             journal = opened.journal
-            hadEarlierLife = metadataCheckpoint != nil || !opened.groups.isEmpty
+            hadEarlierLife = metadataCheckpoint != nil || !opened.groups.isEmpty || history.isRecovering
             recovered = Mutex(opened.groups)
         } catch {
-            throw .journal(error)
+            throw refusal ?? .journal(error)
         }
+        if let refusal { throw refusal }
     }
 
     /// Creates a core and opens its partitions. Call it once for each core, on that core. The calls may run concurrently.
@@ -140,6 +148,8 @@ package final class Node: Sendable {
     /// Removes and returns the state of a Raft group that was recovered from the journal at startup.
     func takeRecovered(_ group: RaftGroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
 
+    func peekRecovered(_ group: RaftGroupID) -> RecoveredGroup? { recovered.withLock { $0[group] } }
+
     /// Puts back the result of ``takeRecovered(_:)``, for a Raft group that cannot be opened yet.
     func restoreRecovered(_ group: RaftGroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
 
@@ -148,6 +158,9 @@ package final class Node: Sendable {
 
     /// The Raft groups that were recovered from the journal and have not been opened.
     func unclaimedGroups() -> [RaftGroupID] { recovered.withLock { $0.keys.sorted() } }
+
+    /// The number of the last synced write of the journal.
+    package var durableFlush: UInt64 { journal.statistics.durableFlush }
 
     /// Whether this node has seen the metadata up to its own registration.
     var isRegistered: Bool { progress.withLock { $0.isRegistered } }
@@ -227,6 +240,11 @@ package final class Node: Sendable {
         guard isOpen else { return "the data on disk is being loaded" }
         let image = gateway.metadata.current
         if let shortfall = gateway.securityShortfall { return shortfall.refusal }
+        // The metadata may be much older than what this node has already served.
+        if !hasCaughtUp, history.loss == .proven || history.isRecovering && !isRegistered {
+            let problem = problems.all.first { $0.kind == .lostHistory }.map { "\($0.text): \($0.remedy)" }
+            return gateway.recovery.lostMajority?.text ?? problem ?? "this node has lost data, and is catching up"
+        }
         guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record.advertised(in: image) else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             if image.wasRemoved(configuration.id) {
@@ -261,6 +279,7 @@ package final class Node: Sendable {
     /// Checkpoints all Raft groups, so that the next start replays nothing. `done` is called on a worker thread.
     /// - Parameter deadline: partitions that have not begun by then are left to the journal.
     package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
+        if history.ledger.needsSaving { environment.backgroundLane.run { [history] in history.ledger.saveOrWarn() } }
         let counter = Counter(open: replicationInboxes.count, done: done)
         for inbox in replicationInboxes {
             inbox.post { core in core.checkpointAll(until: deadline) { counter.count() } }

@@ -28,6 +28,8 @@ package struct NodeConfiguration: Sendable {
     package var features = FeatureLevel.known
     /// The voters with which the cluster's metadata group began (``ClusterIdentity/founders``); nil: this node alone.
     package var firstVoters: [VoterID]?
+    /// Start even if acknowledged data is lost and no other node can repair that.
+    package var acceptsDataLoss = false
     /// The id of a new data directory; nil for a random one.
     package var newDirectoryID: UInt64?
     /// Sends the records of published topics to the other system; nil if none is configured.

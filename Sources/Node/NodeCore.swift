@@ -20,6 +20,9 @@ package final class NodeCore: CoreBody {
     let recoverySteps: RecoverySteps
     /// Nil except on the home core.
     let diskWatch: DiskWatch?
+    let secondCluster: SecondClusterWatch?
+    let historyExchange: HistoryExchange?
+    let historyRepair: HistoryRepair
     private let steering: ReplicaSteering
 
     package var index: Int { context.index }
@@ -43,6 +46,9 @@ package final class NodeCore: CoreBody {
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(node) : nil
         let heartbeats = isHome ? PeerHeartbeats(context) : nil
+        historyExchange = heartbeats.map { HistoryExchange(context, heartbeats: $0) }
+        secondCluster = isHome ? SecondClusterWatch(node) : nil
+        historyRepair = HistoryRepair(context, leftovers: leftovers)
         diskWatch = isHome ? DiskWatch(context) : nil
         selfRepair = SelfRepair(context, at: now)
         publisher = TopicPublisher(context, features: features)
@@ -74,6 +80,8 @@ package final class NodeCore: CoreBody {
             // After replication, so that they see the entries and the elections of this turn.
             metadata,
             heartbeats,
+            historyExchange,
+            historyRepair,
             heartbeats.map { NodeRegistration(context, heartbeats: $0) },
             heartbeats.map { PresenceWatch(context, heartbeats: $0) },
             isHome ? ControllerTimerStep(context.gateway) : nil,
@@ -100,6 +108,7 @@ package final class NodeCore: CoreBody {
             ArchiveAuditor(context, features: features),
             MemoryReporter(context),
             isHome ? FirstUserLog(node) : nil,
+            secondCluster,
             HealthWatch(context),
             StallReporter(context),
             FullDiskReporter(context),

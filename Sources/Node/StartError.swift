@@ -9,6 +9,10 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
     case unreadableRestoreNotice
     case foreignDirectory(owner: NodeID, node: NodeID)
     case journal(JournalError)
+    /// Synced data is gone, and the node cannot repair that from other nodes.
+    case lostHistory(String, isAlone: Bool)
+    /// The data directory belongs to an earlier cluster epoch.
+    case retiredDirectory
     case checkpoint(ImageCheckpointError)
     /// The cluster's feature level is one that this release does not support.
     case featureLevel(String)
@@ -26,6 +30,20 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
         case .foreignDirectory(let owner, let node):
             "the data directory belongs to node \(owner), but this is node \(node): choose another with --data-dir, or set node.id to \(owner)"
         case .journal(let error): error.description
+        case .lostHistory(let evidence, isAlone: true):
+            // [data_lost] The journal or a checkpoint is damaged, and the node cannot repair it from others. Remedy: Restore a backup, or
+            // start once with `--accept-data-loss`. See docs/operate/recovery.md.
+            "\(evidence). Acknowledged data is lost, and no other node has a copy. Restore a backup, or start once with "
+                + "--accept-data-loss to continue without that data [data_lost]"
+        case .lostHistory(let evidence, isAlone: false):
+            "\(evidence). Acknowledged data is lost, and nodes repair that only from feature level \(FeatureLevel.journalWitnesses). "
+                + "If the other nodes have a majority without this one, start it with an empty data directory. Otherwise upgrade them, "
+                + "and start this node once with --accept-data-loss [data_lost]"
+        case .retiredDirectory:
+            // [directory_retired] The cluster has continued without this data directory's history. Remedy: Start the node with its newer
+            // directory or an empty one. To return to the old history instead, empty the other nodes and use `--accept-data-loss` once.
+            "this data directory belongs to an earlier cluster epoch: the cluster has continued without its data, as it does after "
+                + "`martlet cluster recover`. Keep a copy of it, and start this node with its newer data directory or an empty one [directory_retired]"
         case .checkpoint(let error): error.description
         case .featureLevel(let objection): objection
         case .group(let group, let reason): "Raft group \(group): \(reason)"

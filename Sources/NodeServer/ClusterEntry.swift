@@ -29,6 +29,10 @@ struct ClusterEntry {
         let own = try DirectoryIdentity.establish(options.node.id, disk: disk, newDirectoryID: secret.next()).voter
         let known = try ClusterIdentity.read(disk)
         guard let address = try options.peerAddresses() else {
+            guard known != nil || !options.joinsOnly else {
+                throw ConfigurationError(
+                    "\(options.dataDirectory) is empty, and join-only forbids a new cluster: mount the data, or give --peers")
+            }
             let cluster = known ?? ClusterIdentity(number: max(1, random.next()), founders: [own])
             guard cluster.founders == [own] else {
                 let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
@@ -53,7 +57,9 @@ struct ClusterEntry {
             if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
             return ClusterEntry(mesh: mesh, cluster: known, router: router, watcher: watcher)
         }
-        let cluster = try await found(router, number: random.next(), logger)
+        // A node that joined later is not among the peers, but keeps dialling them. It needs this long to reveal its cluster.
+        let quiet = options.node.limits.peers.retryMax * 1.25
+        let cluster = try await found(router, number: options.joinsOnly ? nil : random.next(), after: quiet, logger)
         try cluster.write(to: disk)
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
         let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
@@ -93,13 +99,20 @@ struct ClusterEntry {
         return watcher
     }
 
-    private static func found(_ router: PeerEventRouter, number: UInt64, _ logger: Logger) async throws -> ClusterIdentity {
+    private static func found(_ router: PeerEventRouter, number: UInt64?, after quiet: Duration, _ logger: Logger) async throws
+        -> ClusterIdentity
+    {
+        let earliest = ContinuousClock.now + quiet
         var waited = 0
         while true {
-            if let cluster = router.outcome(number: number) { return cluster }
+            if let cluster = router.outcome(number: ContinuousClock.now < earliest ? nil : number) { return cluster }
             try await Task.sleep(for: retry)
             waited += 1
             guard waited % 250 == 0 else { continue }
+            guard number != nil else {
+                logger.warning("still waiting for a node of an existing cluster: to bootstrap a new one, start without join-only")
+                continue
+            }
             let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
             // [waiting_for_peers] A new cluster needs all nodes in `peers` to bootstrap. Remedy: Start them, and check their addresses and
             // certificates.

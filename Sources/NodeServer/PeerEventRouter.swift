@@ -22,7 +22,7 @@ final class PeerEventRouter: PeerEvents {
     init(_ founding: Founding) { state = Mutex(State(founding: founding)) }
 
     /// The cluster that this node belongs to, once that is known.
-    func outcome(number: UInt64) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
+    func outcome(number: UInt64?) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
 
     /// The nodes that the bootstrap is still waiting for.
     var missing: [NodeID] { state.withLock { $0.founding.missing } }
@@ -78,6 +78,8 @@ final class PeerEventRouter: PeerEvents {
             state.strangers.insert(peer)
         }
     }
+
+    func rejected(_ stranger: PeerIntroduction) { state.withLock { $0.node }?.rejected(stranger.voter.node) }
 
     func received(_ frame: PeerFrame, from peer: NodeID) { state.withLock { $0.node }?.receive(frame, from: peer) }
 }

@@ -17,5 +17,7 @@ package protocol PeerEvents: AnyObject, Sendable {
     func unreachable(_ peer: NodeID, isRefused: Bool)
     /// The node at the peer's address belongs to another cluster.
     func estranged(from peer: NodeID)
+    /// A node of another cluster has tried to connect.
+    func rejected(_ stranger: PeerIntroduction)
     func received(_ frame: PeerFrame, from peer: NodeID)
 }

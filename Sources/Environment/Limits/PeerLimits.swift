@@ -20,8 +20,8 @@ public struct PeerLimits: Sendable {
     public var greetingsMax = 256
     /// Pause before the second attempt to connect; it doubles with each that fails.
     public var retryMin: Duration = .milliseconds(20)
-    /// The longest pause between attempts.
-    public var retryMax: Duration = .seconds(1)
+    /// The longest pause between attempts. An empty node waits a little longer than this before it bootstraps a cluster.
+    public var retryMax: Duration = .milliseconds(500)
     /// How long sent bytes may go without the other system's receipt. Then the connection is closed and a new one tried: one over a network
     /// that was cut could otherwise sleep on for minutes after it is mended.
     public var receiptMax: Duration = .seconds(3)

@@ -5,12 +5,12 @@ import KafkaProtocol
 import Raft
 package import Replication
 
-/// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: the nodes of too many voters run with new data
-/// directories. A node that is merely down proves nothing, because it may return with its data.
+/// Proof that a Raft group cannot elect a leader without `martlet cluster recover`: too many voters have lost their data, or part
+/// of it. A node that is merely down proves nothing, because it may return with its data.
 package struct LostMajority: Equatable, Sendable {
     /// The voters according to the most complete remaining replica.
     package var voters: [VoterID]
-    /// The new identities of the voters' nodes that have lost their data.
+    /// The current identities of the voters' nodes that have lost data.
     package var emptied: [VoterID]
     /// The node with the most complete remaining replica; nil if no node that responded has any entries.
     package var survivor: NodeID?
@@ -23,10 +23,12 @@ package struct LostMajority: Equatable, Sendable {
         let reports = reports.sorted { $0.member < $1.member }
         guard !reports.contains(where: \.isLed), let best = reports.mostComplete else { return nil }
         voters = best.voters
-        emptied = reports.map(\.member).filter { member in
-            !best.voters.contains(member) && best.voters.contains { $0.node == member.node }
+        emptied = reports.filter { report in
+            (report.needsRecovery || !best.voters.contains(report.member)) && best.voters.contains { $0.node == report.member.node }
+        }.map(\.member)
+        guard !emptied.isEmpty, voters.count - emptied.count <= voters.count / 2 || reports.contains(where: \.needsRecovery) else {
+            return nil
         }
-        guard !emptied.isEmpty, voters.count - emptied.count <= voters.count / 2 else { return nil }
         survivor = best.last.index > .zero ? best.member.node : nil
     }
 
@@ -44,7 +46,9 @@ package struct LostMajority: Equatable, Sendable {
 
     package static func describe(emptied nodes: [NodeID]) -> String {
         let names = nodes.map { "\($0)" }.joined(separator: ", ")
-        return nodes.count == 1 ? "node \(names) runs with a new data directory" : "nodes \(names) run with new data directories"
+        return nodes.count == 1
+            ? "node \(names) runs with a new, damaged or outdated data directory"
+            : "nodes \(names) run with new, damaged or outdated data directories"
     }
 }
 

@@ -45,7 +45,7 @@ final class LostManifests {
         foundCount += 1
         lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
         context.node.restoreRecovered(group, journaled)
-        context.replication.closedReplicas[group] = journaled.entries.last?.position ?? journaled.released
+        context.replication.closedReplicas[group] = journaled.last
     }
 
     var problem: NodeProblem? {

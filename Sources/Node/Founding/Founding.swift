@@ -29,12 +29,12 @@ package struct Founding: Sendable {
     package var missing: [NodeID] { expected.filter { $0 != own.node && introduced[$0] == nil }.sorted() }
 
     /// The cluster that this node belongs to; nil if that is not known yet.
-    /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it.
-    package func outcome(number: UInt64) -> ClusterIdentity? {
+    /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it. With nil, it only joins.
+    package func outcome(number: UInt64?) -> ClusterIdentity? {
         for peer in introduced.values.sorted(by: { $0.voter < $1.voter }) where peer.cluster != 0 {
             return ClusterIdentity(number: peer.cluster, founders: peer.founders)
         }
-        guard missing.isEmpty, expected.min() == own.node else { return nil }
+        guard let number, missing.isEmpty, expected.min() == own.node else { return nil }
         let others = introduced.values.filter { expected.contains($0.voter.node) }.map(\.voter)
         return ClusterIdentity(number: max(1, number), founders: (others + [own]).sorted())
     }

@@ -11,12 +11,13 @@ package import Replication
 extension Node {
     /// Passes each message of a peer's frame, in order, to the core that owns its Raft group.
     package func receive(_ frame: PeerFrame, from peer: NodeID) {
+        guard !ClusterEpoch(self).isRetired(peer) else { return }
         if nodes.heard(peer, at: environment.clock.now) { came(peer) }
-        if !frame.messages.isEmpty || !frame.snapshots.isEmpty { spread(frame, from: peer) }
+        if !frame.messages.isEmpty || !frame.snapshots.isEmpty, gate.admits(frame, from: peer) { spread(frame, from: peer) }
         for note in frame.notes { take(note, from: peer) }
     }
 
-    private func spread(_ frame: PeerFrame, from peer: NodeID) {
+    func spread(_ frame: PeerFrame, from peer: NodeID) {
         // Drop Raft messages from the peer's former disk. A follower that took that voter as leader would never time out.
         let sender = gateway.peerVoters.withLock { $0[peer] }
         var parts: [PeerFrame] = Array(repeating: PeerFrame(frame.lane), count: replicationInboxes.count)

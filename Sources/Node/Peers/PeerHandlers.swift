@@ -34,6 +34,10 @@ struct PeerHandlers: Sendable {
         table.add(MemberReportsCall.self, members) { reportMembers($0, respond: $2) }
         table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
         table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
+        table.add(HistoryReport.self) { report, peer in home.post { $0.historyExchange?.receive(report, from: peer) } }
+        table.add(ReplicaHistoriesCall.self, members) { call, _, respond in
+            gather(from: cores, { $0.historyRepair.respond(to: call) }, done: { respond($0.flatMap { $0 }) })
+        }
         table.add(LaggingReplicasReport.self, "the replica status report") { noteLaggingReplicas($0, from: $1) }
         table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
@@ -93,7 +97,11 @@ struct PeerHandlers: Sendable {
     }
 
     private func refoundGroup(_ request: RefoundGroup) {
-        replicationCores[owner(of: request.group)].post { $0.refound(request.group, after: request.after) }
+        cores[owner(of: request.group)].post { core in
+            guard let replica = core.replication.replica(request.group), replica.leader == nil else { return }
+            ClusterEpoch(core.context.node).begin(replacing: replica.configuration)
+            core.replication.refound(request.group, after: request.after)
+        }
     }
 
     private func noteLaggingReplicas(_ report: LaggingReplicasReport, from peer: NodeID) {

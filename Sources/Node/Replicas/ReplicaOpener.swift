@@ -64,15 +64,10 @@ final class ReplicaOpener {
         let journaled = given ?? context.node.takeRecovered(group)
         // A checkpoint may remain from a removed replica. The later entries and the vote of that replica are forgotten all the same.
         let isNewcomer = isNewcomer && journaled.entries.isEmpty && (mark.index == .zero || journaled.isForgotten)
-        guard journaled.released.index <= mark.index else {
-            throw .group(
-                group,
-                "its checkpoint ends at entry \(mark.index), but the journal has released all entries through "
-                    + "\(journaled.released.index): start this node with an empty data directory, or restore a single-node cluster from "
-                    + "a backup")
-        }
+        let (loss, hasLostCheckpoint) = (context.node.history.loss(of: group), journaled.released.index > mark.index)
+        if hasLostCheckpoint { try context.node.history.noteLostCheckpoint(of: group, in: directory) }
         let continues = journaled.term(at: mark.index) == mark.term
-        if !continues, context.node.configuration.mutant != .checkpointNameNotSynced {
+        if !continues, mark.index > .zero, context.node.configuration.mutant != .checkpointNameNotSynced {
             // The journal will restart after the mark, so the checkpoint must be durable. The process may have died before it synced the
             // checkpoint's directory.
             do throws(DiskError) { try context.environment.disk.syncPath(directory) } catch { throw .disk(error) }
@@ -90,7 +85,15 @@ final class ReplicaOpener {
         var recovered = Recovered(hardState: hardState, mark: mark, entries: entries)
         recovered.isNewcomer = isNewcomer
         do throws(RecoveryError) {
-            return try context.replication.add(group, machine: machine, recovered: recovered, restartsJournal: !continues)
+            let replication = context.replication
+            let replica = try replication.add(
+                group, machine: machine, recovered: recovered, restartsJournal: !continues && !hasLostCheckpoint)
+            if hasLostCheckpoint {
+                replication.quarantine.addWithoutCheckpoint(group, formerLast: loss == .intact ? journaled.last : nil)
+            } else {
+                replication.quarantine.add(group, loss)
+            }
+            return replica
         } catch {
             throw .group(group, "its journal and its checkpoint contradict each other: \(error)")
         }
@@ -105,6 +108,8 @@ extension RecoveredGroup {
         guard let first = entries.first?.index, let last = entries.last?.index, index >= first, index <= last else { return nil }
         return entries[Int(index.rawValue - first.rawValue)].term
     }
+
+    var last: LogPosition { entries.last?.position ?? released }
 
     /// Whether the journal has nothing of the group at all.
     var isForgotten: Bool { hardState == nil && released == .zero && entries.isEmpty }

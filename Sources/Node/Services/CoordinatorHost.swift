@@ -113,10 +113,7 @@ final class CoordinatorHost: CoreService {
     private func checkpoint<Logic: CoordinatorLogic>(
         of group: RaftGroupID, _ kind: CoordinatorShard<Logic>.Type
     ) throws(StartError) -> (mark: SnapshotMark, image: Logic.Image)? {
-        do throws(ImageCheckpointError) {
-            return try kind.readCheckpoint(of: group, from: node.environment.disk)
-        } catch {
-            throw .checkpoint(error)
+        try node.history.readCheckpoint { () throws(ImageCheckpointError) in try kind.readCheckpoint(of: group, from: node.environment.disk)
         }
     }
 

@@ -66,6 +66,26 @@ final class LeftoverCleaner: CoreService {
         for group in gone { discard(group) }
     }
 
+    /// Moves away the partitions that the metadata has forgotten in a loss of history. New topics get their Raft group ids.
+    func setAsidePartitions(from next: RaftGroupID) {
+        let (disk, target) = (context.environment.disk, "forgotten/\(context.environment.clock.wallTime.milliseconds)")
+        for group in Set(context.node.unclaimedGroups() + groupsOnDisk()).sorted()
+        where group.isPartition && group >= next && context.owns(group) && context.replication.replica(group) == nil {
+            _ = context.node.takeRecovered(group)
+            context.replication.discard(group) {}
+            let directory = PartitionHost.directory(of: group)
+            do throws(DiskError) {
+                guard try disk.exists(directory) else { continue }
+                try disk.createDirectory(target)
+                try disk.rename(directory, to: "\(target)/\(group)")
+                try disk.syncDirectory(Node.partitionsDirectory)
+                context.environment.log(.warning, "the topic of \(directory) is lost: its files are now in \(target), for you to delete")
+            } catch {
+                context.environment.crash("the topic of \(directory) is lost, and its files cannot be moved away: \(error)")
+            }
+        }
+    }
+
     private func groupsOnDisk() -> [RaftGroupID] {
         let disk = context.environment.disk
         do throws(DiskError) {

@@ -184,22 +184,24 @@ final class PartitionHost: CoreService {
         var settings = settings(of: topic, in: image)
         // The Raft groups of a topic are numbered in the order of its partitions.
         settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
+        // The journal may then lack the first records of a live replica, or the removal of a deleted one.
+        let hasLostHistory = context.node.history.loss(of: group) == .proven
         let opened: PartitionLog.Opened
         do throws(RecordLogError) {
             opened = try PartitionLog.open(
                 context.environment.disk, directory: directory, configuration: logConfiguration(settings),
                 replayableFrom: journaled.released.index.rawValue + 1, toleratesDamage: true)
         } catch {
-            if error.isShortage, journaled.isForgotten, record.replicas != [context.nodeID] {
+            if error.isShortage, journaled.isForgotten, !hasLostHistory, record.replicas != [context.nodeID] {
                 // Only an earlier replica can have left files. `openMissing` tries again.
                 return context.environment.log(.warning, "cannot open a new replica of \(topic.name) yet: \(error)")
             }
-            guard error.isManifestLoss, record.replicas != [context.nodeID], !journaled.isForgotten else {
+            guard error.isManifestLoss, hasLostHistory || record.replicas != [context.nodeID] && !journaled.isForgotten else {
                 throw .group(group, error.description)
             }
             return selfRepair.lostManifests.add(group, at: settings.place, journaled, cause: error)
         }
-        if opened.applied != .none, journaled.isForgotten {
+        if opened.applied != .none, journaled.isForgotten, !hasLostHistory {
             // The journal always knows a live replica, so an earlier replica left these files. `openMissing` removes them first.
             return context.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
         }

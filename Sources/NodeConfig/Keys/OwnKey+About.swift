@@ -153,6 +153,14 @@ extension OwnKey {
             About(
                 "level", "the newest that this release supports", allowed: "a number, not below the cluster's current level",
                 "Keeps the cluster's feature level at or below this value, so that nodes can be downgraded to an older release.")
+        case .acceptDataLoss:
+            About(
+                "boolean", "false", allowed: "true or false",
+                "Start although acknowledged data is damaged or missing and no other node can repair it. Use it for one start only.")
+        case .joinOnly:
+            About(
+                "boolean", "false", allowed: "true or false",
+                "With an empty data directory, wait for an existing cluster and never bootstrap one. Set it once the cluster exists.")
         case .ephemeral:
             About(
                 "boolean", "false", allowed: "true or false",

@@ -38,6 +38,8 @@ package enum OwnKey: String, CaseIterable {
     case queueFiler = "seaweedmq.filer"
     case cores
     case featureLevelMax = "feature-level-max"
+    case acceptDataLoss = "accept-data-loss"
+    case joinOnly = "join-only"
     case ephemeral
     case readyFile = "ready-file"
     case logLevel = "log-level"

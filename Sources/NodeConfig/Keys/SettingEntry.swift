@@ -37,7 +37,8 @@ extension SettingEntry {
         let about = key.about
         self.init(
             name: key.rawValue, alsoCalled: key.kafkaNames,
-            type: key == .ephemeral ? "boolean" : [.cores, .featureLevelMax].contains(key) ? "int" : "string",
+            type: [.ephemeral, .acceptDataLoss, .joinOnly].contains(key)
+                ? "boolean" : [.cores, .featureLevelMax].contains(key) ? "int" : "string",
             standard: about.standard,
             allowed: about.allowed, changes: key == .advertised ? .live : .atStart, meaning: about.documentation,
             environment: key.environmentName, flag: key.flagName)

@@ -11,6 +11,8 @@ package struct ServeOptions {
     package var dataDirectory = NodeDefaults.dataDirectory
     /// Whether the data ends with the process.
     package var isEphemeral = false
+    /// Whether an empty data directory must not lead to a new cluster.
+    package var joinsOnly = false
     /// Where to report the ports once the node serves clients; `-` for standard output.
     package var readyFile: String?
     /// Where clients connect; at least one.
@@ -135,9 +137,12 @@ package struct ServeOptions {
             node.features = known.lowerBound...level
             warnings.append(
                 "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
-        case .ephemeral:
+        case .ephemeral, .acceptDataLoss, .joinOnly:
             guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
-            isEphemeral = isOn
+            let flag: WritableKeyPath<Self, Bool> =
+                key == .ephemeral ? \.isEphemeral : key == .joinOnly ? \.joinsOnly : \.node.acceptsDataLoss
+            self[keyPath: flag] = isOn
+            if key == .acceptDataLoss, isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
         case .readyFile:
             guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             readyFile = value

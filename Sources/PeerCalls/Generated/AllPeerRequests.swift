@@ -25,4 +25,6 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
     ArchiveFlushCall.self,  // 180
+    HistoryReport.self,  // 200
+    ReplicaHistoriesCall.self,  // 201
 ]

@@ -9,7 +9,7 @@ package import Replication
 package struct MemberReportsCall: PeerCall {
     package static let kind: UInt8 = 131
     package typealias Response = [MemberReport]
-    package typealias ResponseEncoding = OwnEncoding<Response>
+    package typealias ResponseEncoding = MemberReportList
     package static let responseRepeatsKind = false
     package static let failsWithNode = false
 

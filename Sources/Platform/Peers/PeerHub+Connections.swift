@@ -142,6 +142,10 @@ extension PeerHub {
             if dialled.address.node != node { return broken(socket, "node \(node) is at that address") }
             if let objection { return broken(socket, objection) }
         } else {
+            let isTrusted = socket.channel.flatMap { self.objection?(node, $0) } == nil
+            if isTrusted, greeting.to == own.voter.node, greeting.introduction.objection(of: own) != nil {
+                events?.rejected(greeting.introduction)
+            }
             socket.greet(self.greeting(lane: greeting.lane, link: greeting.link, to: node, refusal: objection ?? ""))
             if let objection { return broken(socket, objection) }
         }

@@ -72,6 +72,8 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.cores)) var cores: String?
     @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
     @Flag(help: ArgumentHelp(OwnKey.ephemeral.about.documentation)) var ephemeral = false
+    @Flag(help: ArgumentHelp(OwnKey.acceptDataLoss.about.documentation)) var acceptDataLoss = false
+    @Flag(help: ArgumentHelp(OwnKey.joinOnly.about.documentation)) var joinOnly = false
     @Option(help: .about(.readyFile), completion: .file()) var readyFile: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
@@ -98,6 +100,7 @@ struct Serve: AsyncParsableCommand {
             (.archiveAddressing, archiveAddressing), (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption),
             (.archiveKMSKey, archiveKmsKey),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
+            (.acceptDataLoss, acceptDataLoss ? "true" : nil), (.joinOnly, joinOnly ? "true" : nil),
             (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),
             (.registryPasswordFile, consoleSchemaRegistryPasswordFile), (.registryCA, consoleSchemaRegistryCa),
         ]

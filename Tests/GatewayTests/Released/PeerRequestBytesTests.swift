@@ -143,6 +143,21 @@ import TransactionCoordinator
         try expectResponse(of: EndpointsCall.self, endpoints, "a0", "00000001", "00000003", "53534c", "00000001", "68", "2385")
     }
 
+    @Test func lostHistory() throws {
+        let (voter, voterBytes, five) = (VoterID(node: NodeID(1), directory: 2), "000000010000000000000002", "0000000000000005")
+        let report = HistoryReport(
+            sender: voter, own: JournalWitness(voter: voter, run: 5, flush: 6), remembered: nil, retired: [voter], hasChecked: true,
+            wantsReply: false, hasCaughtUp: true)
+        try expectRequest(report, "c8", voterBytes, "01", voterBytes, five, "0000000000000006", "00", "00000001", voterBytes, "010001")
+        try expectRequest(ReplicaHistoriesCall(sender: voter, groups: [RaftGroupID(5)]), "c9", voterBytes, "00000001", five)
+        let history = ReplicaHistory(
+            group: RaftGroupID(5), member: voter, term: Term(5), last: LogPosition(index: LogIndex(5), term: Term(5)), voters: [voter],
+            outgoing: [], isLeader: true, loss: .proven)
+        try expectResponse(
+            of: ReplicaHistoriesCall.self, [history], "c9", "00000001", five, voterBytes, five, five, five, "00000001", voterBytes,
+            "00000000", "0102")
+    }
+
     @Test func compactionProgress() throws {
         let report = CompactedOffsetsReport(voter: Self.voter, partitions: [CompactedOffset(group: RaftGroupID(4096), end: 258)])
         try expectRequest(report, "87", Self.voterBytes, "00000001", "0000000000001000", "0000000000000102")

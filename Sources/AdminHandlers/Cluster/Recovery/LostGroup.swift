@@ -35,13 +35,18 @@ struct LostGroup {
         return best.voters.count { !present.contains($0.node) || mayReturn($0) } <= best.voters.count / 2
     }
 
+    /// Whether a replica that has lost data is about to learn whether it can repair itself.
+    var isUndecided: Bool { reports.contains(where: \.isQuarantined) && !reports.contains(where: \.isLed) }
+
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
         // The most complete log also has the newest list of voters.
         guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
         let away = left.filter { !present.contains($0.node) || isOpening($0) }.map(\.node)
-        if left.count > best.voters.count / 2 { return away.isEmpty ? .isWell : .waits(for: away) }
+        if left.count > best.voters.count / 2, !reports.contains(where: \.needsRecovery) {
+            return away.isEmpty ? .isWell : .waits(for: away)
+        }
         // An absent voter may have more entries than those that responded.
         guard away.isEmpty else { return .waits(for: away) }
         return .refound(on: best.member.node, after: max(lastTerm, best.last.term))

@@ -46,7 +46,7 @@ final class UncleanElection {
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
     private var isDecided = false
-    /// The groups that have lost their majority, but whose leader has not stepped down yet.
+    /// The groups that have lost their majority, but whose replicas have not noticed that yet.
     private var stillLed: Set<RaftGroupID> = []
     /// Cancel the requests to other nodes.
     private var cancellations: [() -> Void] = []
@@ -124,7 +124,7 @@ final class UncleanElection {
                 places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
                 lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow), running: running)
             let verdict = shared.leaders.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
-            if verdict == .isWell, lost.hasLostMajority { stillLed.insert(group) }
+            if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             verdicts.append((group, verdict))
         }
         if !stillLed.isEmpty, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
@@ -147,9 +147,7 @@ final class UncleanElection {
         }
     }
 
-    /// Minutes since the Unix epoch, as a lower bound for the new term. An empty disk has no term, and clients reject leader epochs that
-    /// decrease. Groups elect less than once a minute on average, so this exceeds the lost term.
-    private var termOfNow: Term { Term(UInt64(max(0, runtime.environment.clock.wallTime.milliseconds / 60_000))) }
+    private var termOfNow: Term { Term(afterLossAt: runtime.environment.clock.wallTime) }
 
     /// Waits until the recoverable groups have leaders, or until the deadline.
     /// - Parameter waits: the groups that cannot be recovered yet, with the nodes that they wait for.
@@ -169,7 +167,7 @@ final class UncleanElection {
         }
         guard let group = place.group else { return made(.unknownTopicOrPartition, place.unknown(in: cluster.metadata)) }
         if stillLed.contains(group) {
-            return made(.eligibleLeadersNotAvailable, "has lost its majority, but its leader has not stepped down yet: try again")
+            return made(.eligibleLeadersNotAvailable, "has lost its majority, but its replicas have not noticed that yet: try again")
         }
         guard started.contains(group) else { return made(.electionNotNeeded) }
         if let nodes = waits[group] {

@@ -84,6 +84,7 @@ final class TestPeer: PeerEvents {
 
     func unreachable(_ peer: NodeID, isRefused: Bool) { heard.value.withLock { $0.refusals[peer] = isRefused } }
 
+    func rejected(_ stranger: PeerIntroduction) {}
     func estranged(from peer: NodeID) { heard.value.withLock { $0.estranged.append(peer) } }
 
     func received(_ frame: PeerFrame, from peer: NodeID) {

@@ -1,0 +1,53 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Raft
+
+/// Keeps data directories from before a recovery out of the cluster. Together they could form a majority again, and undo the recovery.
+///
+/// An epoch is the set of the retired directories, not a number, because a node that was merely down during a recovery may return.
+struct ClusterEpoch {
+    private let node: Node
+
+    init(_ node: Node) { self.node = node }
+
+    func isRetired(_ peer: NodeID) -> Bool {
+        let retired = node.history.ledger.update { $0.retired }
+        return !retired.isEmpty && node.gateway.peerVoters.withLock { $0[peer] }.map(retired.contains) == true
+    }
+
+    /// Before an unclean election: retires the earlier directories of this node, and of the Raft group's nodes that run with new ones.
+    func begin(replacing configuration: Configuration) {
+        guard node.history.ledger.current.isWitnessed else { return }
+        let (image, voters, own) = (node.gateway.metadata.current, configuration.voters + configuration.outgoing, node.identity.voter)
+        let running = node.acquaintances.filter { peer in voters.contains { $0.node == peer.node } } + [own]
+        retire(
+            running.flatMap { current in
+                let registered = (image.directories[current.node] ?? []).map { VoterID(node: current.node, directory: $0.directory) }
+                return (registered + voters).filter { $0.node == current.node && $0 != current }
+            })
+    }
+
+    /// Retires a peer that has returned with entries which this node forgot unnoticed, and which the cluster has replaced since.
+    func retireAfterFork(_ peer: VoterID) {
+        retire([peer])
+        let problem = NodeProblem(
+            .lostHistory,
+            "the node was started with an outdated data directory while node \(peer.node), the only one that could notice, was down; "
+                + "acknowledged records may now exist only on that node",
+            remedy: "keep a copy of node \(peer.node)'s data directory, start it with an empty one, and then restart this node")
+        node.environment.log(.error, "\(problem.text): \(problem.remedy)")
+        node.problems.set("fork-\(peer.node)", problem)
+    }
+
+    /// Blocks for a write if any of the directories was not retired yet.
+    func retire(_ voters: [VoterID]) {
+        let ledger = node.history.ledger
+        let new = Set(voters).subtracting(ledger.current.retired).sorted()
+        guard !new.isEmpty else { return }
+        ledger.update { $0.retire(new) }
+        ledger.saveOrWarn()
+        node.environment.log(
+            .info, "new cluster epoch: the data directories \(new.map(\.description).joined(separator: ", ")) may not return")
+    }
+}

@@ -1,0 +1,113 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import PeerCalls
+import Replication
+
+/// Tells the other nodes how far this node's journal is durable, and checks what they remember of it. Runs on the home core.
+final class HistoryExchange: CoreService {
+    /// An unchanged report is repeated at this interval.
+    private static let repeatInterval: Duration = .seconds(1)
+    private static let saveInterval: Duration = .seconds(2)
+    /// How long a node that starts waits for the reports of all its peers.
+    private static let gatherTime: Duration = .seconds(1)
+
+    private let context: CoreContext
+    private let heartbeats: PeerHeartbeats
+    private var checked: Set<NodeID> = []
+    private var sent: [NodeID: (own: JournalWitness?, at: Instant)] = [:]
+    private var gatherEnd: Instant?
+    /// Nil while the ledger is being written.
+    private var nextSave: Instant? = .origin
+
+    private var node: Node { context.node }
+    private var ledger: LedgerStore { node.history.ledger }
+    private var own: VoterID { node.identity.voter }
+
+    init(_ context: CoreContext, heartbeats: PeerHeartbeats) { (self.context, self.heartbeats) = (context, heartbeats) }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.nodesChanged, node.hasCaughtUp { ledger.update { $0.forgetPeers(where: image.wasRemoved) } }
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        guard heartbeats.didBeat else { return nil }
+        if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
+        guard ledger.current.isWitnessed else { return nil }
+        gatherEnd = gatherEnd ?? now + Self.gatherTime
+        if let gatherEnd, now >= gatherEnd {
+            self.gatherEnd = .distantFuture
+            clear(nil)
+        }
+        let (progress, living) = (progress, node.nodes.living)
+        for peer in node.gateway.peerVoters.withLock({ $0.keys.sorted() }) {
+            let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false
+            if !isCurrent || !living.contains(peer) || !node.gate.hasCleared(peer) { report(to: peer) }
+        }
+        saveIfDue(at: now)
+        return nil
+    }
+
+    /// Nil until the current run is on disk. A peer would otherwise remember a run that a crash can erase.
+    private var progress: JournalWitness? {
+        guard let run = ledger.current.starts.last?.run, run == ledger.saved.starts.last?.run else { return nil }
+        return JournalWitness(voter: own, run: run, flush: node.durableFlush)
+    }
+
+    private func report(to peer: NodeID) {
+        let (known, hasChecked) = (ledger.current, checked.contains(peer))
+        let report = HistoryReport(
+            sender: own, own: hasChecked ? progress : nil, remembered: known.witness(of: peer), retired: known.retired,
+            hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer), hasCaughtUp: node.hasCaughtUp)
+        sent[peer] = (report.own, context.environment.clock.now)
+        node.peerClient.notify(peer, of: report)
+    }
+
+    private func saveIfDue(at now: Instant) {
+        guard let due = nextSave, now >= due, ledger.needsSaving else { return }
+        nextSave = nil
+        context.environment.backgroundLane.run { [ledger, inbox = node.inboxes[node.home]] in
+            ledger.saveOrWarn()
+            inbox.post { $0.historyExchange?.nextSave = now + Self.saveInterval }
+        }
+    }
+
+    func receive(_ report: HistoryReport, from peer: NodeID) {
+        guard report.sender == node.gateway.peerVoters.withLock({ $0[peer] }), !ledger.current.retired.contains(report.sender) else {
+            return
+        }
+        ledger.update { $0.isWitnessed = true }
+        ClusterEpoch(node).retire(report.retired)
+        guard !report.retired.contains(own) else { return context.environment.crash(StartError.retiredDirectory.description) }
+        if let remembered = report.remembered, remembered.voter == own,
+            !ledger.current.covers(remembered, flush: node.durableFlush)
+        {
+            // The cluster has continued from the outdated data without this peer, so the peer now has a second history.
+            if node.gate.isEnabled, node.hasCaughtUp, !report.hasCaughtUp, !checked.isEmpty, !checked.contains(peer) {
+                ClusterEpoch(node).retireAfterFork(report.sender)
+                return self.report(to: peer)
+            }
+            node.quarantineAll("node \(peer) remembers writes that it lacks, as after a rollback to a disk snapshot", after: remembered.run)
+        }
+        checked.insert(peer)
+        if let progress = report.own, progress.voter == report.sender { ledger.update { $0.remember(progress) } }
+        if report.hasChecked, !node.gate.hasCleared(peer) { clear(peer) }
+        if report.wantsReply { self.report(to: peer) }
+    }
+
+    private func clear(_ peer: NodeID?) {
+        for (peer, frame) in node.gate.clear(peer) { node.spread(frame, from: peer) }
+    }
+}
+
+extension Node {
+    /// Handles proof, found while the node runs, that it has lost history.
+    func quarantineAll(_ evidence: String, after run: UInt64 = 0) {
+        history.noteLoss(evidence, flush: durableFlush, after: run)
+        // Raft messages take the same inbox, so none overtakes this.
+        for inbox in replicationInboxes {
+            inbox.post { core in for group in core.groups { core.quarantine.add(group, .proven) } }
+        }
+        history.ledger.saveOrWarn()
+    }
+}

@@ -1,0 +1,132 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Journal
+import PeerCalls
+import Raft
+import Replication
+
+/// Brings a core's replicas out of ``Quarantine``, and reports those that cannot leave it.
+final class HistoryRepair: CoreService {
+    private static let groupsPerPoll = 1000
+    private static let pollTime: Duration = .milliseconds(500)
+    private static let passInterval: Duration = .milliseconds(100)
+
+    private let context: CoreContext
+    private let quarantine: Quarantine
+    private let leftovers: LeftoverCleaner
+    /// The groups that the current pass has yet to visit.
+    private var remaining: ArraySlice<RaftGroupID> = []
+    private var poll: QuarantinePoll?
+    private var nextPass = Instant.origin
+    /// The last ``NodeHistory/lossCount`` after which the metadata has caught up, after which this core has opened the replicas of that
+    /// metadata, and after which they have all recovered.
+    private var handled = (metadata: 0, opened: 0, recovered: 0)
+    private var problem: NodeProblem?
+
+    private var history: NodeHistory { context.node.history }
+
+    init(_ context: CoreContext, leftovers: LeftoverCleaner) {
+        (self.context, self.leftovers, quarantine) = (context, leftovers, context.replication.quarantine)
+        quarantine.onLoss = { [node = context.node] in node.quarantineAll($0) }
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        let losses = history.lossCount
+        guard losses != handled.recovered || quarantine.count > 0 || problem != nil else { return nil }
+        if context.isHome, handled.metadata != losses { checkMetadata(after: losses) }
+        if let poll {
+            guard poll.isComplete || now >= poll.deadline else { return poll.deadline }
+            poll.finish(quarantine)
+            self.poll = nil
+            if history.isAlone { recover(poll.groups) }
+        }
+        if remaining.isEmpty {
+            guard now >= nextPass else { return nextPass }
+            beginPass(after: losses, at: now)
+        }
+        let slice = remaining.prefix(Self.groupsPerPoll)
+        remaining = remaining.dropFirst(slice.count)
+        for group in slice { quarantine.releaseIfCaughtUp(group) }
+        let undecided = slice.filter(quarantine.needsVerdict)
+        if !undecided.isEmpty { poll = QuarantinePoll(of: undecided, until: now + Self.pollTime, context) }
+        return now + .milliseconds(1)
+    }
+
+    private func beginPass(after losses: Int, at now: Instant) {
+        remaining = quarantine.groups[...]
+        nextPass = now + Self.passInterval * (1 + remaining.count / Self.groupsPerPoll)
+        let found = describe(remaining)
+        if found != problem { context.node.problems.set("history-\(context.index)", found) }
+        if let found, context.isHome, found.remedy != problem?.remedy {
+            context.environment.log(.warning, "\(found.text): \(found.remedy)")
+        }
+        problem = found
+        guard remaining.isEmpty, handled.opened == losses, handled.recovered != losses, context.replication.closedReplicas.isEmpty else {
+            return
+        }
+        handled.recovered = losses
+        history.noteRecovered(core: context.index, from: losses)
+    }
+
+    /// Only current metadata tells which replicas the node had when it lost its data.
+    private func checkMetadata(after losses: Int) {
+        context.replication.inbox.drain(for: context.replication)
+        quarantine.releaseIfCaughtUp(.metadata)
+        guard context.node.hasCaughtUp, !quarantine.contains(.metadata), let controller = context.gateway.controller,
+            controller.replica.applied == controller.replica.last
+        else { return }
+        handled.metadata = losses
+        let next = controller.image.nextGroup
+        history.noteMetadataCaughtUp(nextPartition: next)
+        // Each core gets this after the metadata's earlier changes, and before its later ones.
+        for inbox in context.node.inboxes {
+            inbox.post { core in
+                core.historyRepair.handled.opened = losses
+                core.historyRepair.leftovers.setAsidePartitions(from: next)
+            }
+        }
+    }
+
+    /// A node without peers starts after a loss only with the operator's consent, so it needs no second command.
+    private func recover(_ groups: [RaftGroupID]) {
+        for group in groups where quarantine.verdict(of: group) == .needsRecovery {
+            context.replication.refound(group, after: Term(afterLossAt: context.environment.clock.wallTime))
+        }
+    }
+
+    private func describe(_ groups: ArraySlice<RaftGroupID>) -> NodeProblem? {
+        guard !groups.isEmpty else { return nil }
+        var (awaited, needsRecovery) = (Set<NodeID>(), false)
+        for group in groups {
+            if case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
+            if quarantine.verdict(of: group) == .needsRecovery { needsRecovery = true }
+        }
+        let cause = history.loss == .suspected ? "has discarded a torn write" : "has lost data that it acknowledged"
+        let names = awaited.sorted().map(\.description).joined(separator: ", ")
+        let remedy =
+            if !awaited.isEmpty {
+                "start node \(names), which may have the only copy; if its disk is lost, start it with an empty data directory"
+            } else if needsRecovery {
+                "no other replica is sure to have the data: run `martlet cluster recover --execute` to continue with what is left"
+            } else {
+                "wait: the node is repairing itself from the other nodes"
+            }
+        return NodeProblem(.lostHistory, "the node \(cause), and \(groups.count) of its replicas do not vote yet", remedy: remedy)
+    }
+
+    /// This core's part of the response to a node that is in quarantine.
+    func respond(to call: ReplicaHistoriesCall) -> [ReplicaHistory] {
+        // The order to enter the quarantine may still be waiting there.
+        context.replication.inbox.drain(for: context.replication)
+        return call.groups.filter(context.owns).compactMap { group in
+            quarantine.distrust(call.sender, in: group)
+            if let open = quarantine.history(of: group) { return open }
+            return context.node.peekRecovered(group).map { journaled in
+                ReplicaHistory(
+                    group: group, member: context.node.identity.voter, term: journaled.hardState?.term ?? .zero, last: journaled.last,
+                    voters: [], outgoing: [], isLeader: false, loss: history.loss(of: group))
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+import Coordination
+import Environment
+import Journal
+import PeerCalls
+package import Replication
+import Synchronization
+
+/// Decides whether this node has lost history, and tracks the loss until all its replicas have recovered. Thread-safe.
+package final class NodeHistory: Sendable {
+    /// The loss that this run knows of. Unlike the ledger's, it stays after the recovery, for replicas that are opened late.
+    private struct State {
+        var loss = HistoryLoss.intact
+        /// The partitions from this one on were created after the loss. Nil until the metadata has caught up.
+        var firstNewPartition: RaftGroupID?
+        var recoveredCores: Set<Int> = []
+    }
+
+    package let ledger: LedgerStore
+    /// Whether there is no other node to repair from.
+    let isAlone: Bool
+    /// Whether the node may start with less than it has acknowledged.
+    private let mayLose: Bool
+    private let own: VoterID
+    private let environment: any NodeEnvironment
+    private let state = Mutex(State())
+    private let losses = Atomic<Int>(0)
+    /// Why the ledger could not be read.
+    private let ledgerDamage: String?
+
+    init(_ own: VoterID, _ configuration: NodeConfiguration, environment: any NodeEnvironment, hasPeers: Bool) throws(StartError) {
+        var (found, damage) = (HistoryLedger(), String?.none)
+        do throws(ImageCheckpointError) {
+            found = try HistoryLedger.read(from: environment.disk) ?? found
+        } catch {
+            guard error.isDamage else { throw .checkpoint(error) }
+            (found.isWitnessed, damage) = (hasPeers, error.description)
+        }
+        guard !found.retired.contains(own) || configuration.acceptsDataLoss else { throw .retiredDirectory }
+        (self.own, self.environment, ledgerDamage) = (own, environment, damage)
+        isAlone = !hasPeers || !found.isWitnessed && (configuration.firstVoters?.count ?? 1) == 1
+        mayLose = configuration.acceptsDataLoss || found.isWitnessed && !isAlone
+        ledger = LedgerStore(found, of: own, environment: environment)
+        ledger.update { $0.reinstate(own) }
+    }
+
+    // MARK: - Finding a loss
+
+    /// Judges the journal's end at startup. A loss is recorded before the journal removes its evidence.
+    func review(_ end: JournalEnd) throws(StartError) {
+        var evidence = ledgerDamage
+        if let start = ledger.current.starts.last, start.flush > end.lastFlush {
+            evidence = "the journal is shorter than at the last start"
+        }
+        if case .lost(let error) = end.condition { evidence = error.description }
+        if let evidence {
+            guard mayLose else { throw .lostHistory(evidence, isAlone: isAlone) }
+            noteLoss(evidence, flush: end.lastFlush)
+            do throws(DiskError) { return try ledger.save() } catch { throw .disk(error) }
+        }
+        ledger.update { $0.begin(JournalWitness(voter: own, run: runOfNow, flush: end.lastFlush)) }
+        if case .torn = end.condition {
+            environment.log(.warning, "the journal's last write is incomplete and is discarded: a crash has probably interrupted it")
+            ledger.update { if $0.isWitnessed, !isAlone { $0.loss = max($0.loss, .suspected) } }
+        }
+        if isRecovering { beginRecovery { _ in } }
+        ledger.saveOrWarn()
+    }
+
+    /// Records that synced data is gone. The caller puts the open replicas into quarantine.
+    /// - Parameter run: a run that a peer remembers.
+    func noteLoss(_ evidence: String, flush: UInt64, after run: UInt64 = 0) {
+        let next = isAlone ? "It continues without that data" : "It does not vote or lead until it has repaired itself from the other nodes"
+        environment.log(.error, "this node has lost data that it acknowledged: \(evidence). \(next)")
+        beginRecovery { $0.beginAfterLoss(JournalWitness(voter: own, run: max(runOfNow, run &+ 1), flush: flush)) }
+    }
+
+    /// Reads the checkpoint of the metadata or of a coordinator shard. A damaged one counts as missing.
+    func readCheckpoint<Value>(_ read: () throws(ImageCheckpointError) -> Value?) throws(StartError) -> Value? {
+        do throws(ImageCheckpointError) {
+            return try read()
+        } catch {
+            guard error.isDamage else { throw .checkpoint(error) }
+            environment.log(.error, error.description)
+            return nil
+        }
+    }
+
+    /// Durably records that a Raft group starts without the checkpoint on which its log builds.
+    func noteLostCheckpoint(of group: RaftGroupID, in directory: String) throws(StartError) {
+        let evidence = "\(ImageCheckpoint.path(directory)) is damaged, missing or outdated"
+        if isAlone, group == .metadata { throw .group(group, "\(evidence): restore a backup, or restore from the archive") }
+        guard mayLose else { throw .lostHistory(evidence, isAlone: isAlone) }
+        environment.log(.error, "\(evidence): Raft group \(group) \(isAlone ? "continues without it" : "is copied from the other nodes")")
+        beginRecovery { if !$0.emptiedGroups.contains(group) { $0.emptiedGroups.append(group) } }
+        do throws(DiskError) { try ledger.save() } catch { throw .disk(error) }
+    }
+
+    private var runOfNow: UInt64 { UInt64(clamping: environment.clock.wallTime.milliseconds) }
+
+    private func beginRecovery(_ change: (inout HistoryLedger) -> Void) {
+        state.withLock { state in
+            ledger.update(change)
+            state = State(loss: max(state.loss, ledger.current.loss))
+            losses.add(1, ordering: .releasing)
+        }
+    }
+
+    // MARK: - Recovering
+
+    /// How many losses this run has found. Cheap enough for every turn.
+    package var lossCount: Int { losses.load(ordering: .acquiring) }
+
+    /// The gravest loss of this run that affects all replicas.
+    package var loss: HistoryLoss { state.withLock { $0.loss } }
+
+    package var isRecovering: Bool { ledger.update { $0.loss != .intact || !$0.emptiedGroups.isEmpty } }
+
+    /// What a replica that is not open yet may have lost.
+    func loss(of group: RaftGroupID) -> HistoryLoss {
+        guard lossCount > 0 else { return .intact }
+        if ledger.current.emptiedGroups.contains(group) { return .proven }
+        return state.withLock { state in group.isPartition && state.firstNewPartition.map { group >= $0 } == true ? .intact : state.loss }
+    }
+
+    func noteMetadataCaughtUp(nextPartition: RaftGroupID) { state.withLock { $0.firstNewPartition = nextPartition } }
+
+    /// - Parameter count: the ``lossCount`` that the core has dealt with.
+    func noteRecovered(core: Int, from count: Int) {
+        state.withLock { state in
+            guard count == lossCount else { return }
+            state.recoveredCores.insert(core)
+            guard state.recoveredCores.count == environment.cores.coreCount else { return }
+            ledger.update { ($0.loss, $0.emptiedGroups) = (.intact, []) }
+            environment.log(.info, "all replicas on this node are up to date, and vote again")
+        }
+        environment.backgroundLane.run { [ledger] in ledger.saveOrWarn() }
+    }
+}
+
+extension ImageCheckpointError {
+    /// Whether the stored bytes are lost, as opposed to inaccessible or too new.
+    fileprivate var isDamage: Bool {
+        switch self {
+        case .damaged: true
+        case .disk(let error): error.isReadFailure
+        case .unreadable: false
+        }
+    }
+}

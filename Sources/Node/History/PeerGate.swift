@@ -1,0 +1,52 @@
+import Environment
+import Replication
+import Synchronization
+
+/// Keeps a peer's Raft messages from a node that has just started, until the two have exchanged a ``HistoryReport``. Thread-safe.
+///
+/// The node therefore forms no majority with a peer that could prove its data directory outdated.
+final class PeerGate: Sendable {
+    private struct State {
+        var cleared: Set<NodeID> = []
+        /// While any of these is not cleared, all peers are held back: it may be the only one that knows.
+        var awaited: Set<NodeID>
+        var held: [(peer: NodeID, frame: PeerFrame)] = []
+
+        func isOpen(to peer: NodeID) -> Bool { awaited.isEmpty && cleared.contains(peer) }
+    }
+
+    /// Further frames are dropped, as are those with records. Raft sends them again.
+    private static let heldMax = 256
+
+    /// False if the node had no witnesses when it started. Its peers may then run a release that sends no reports.
+    let isEnabled: Bool
+    private let state: Mutex<State>
+
+    init(_ ledger: HistoryLedger) {
+        isEnabled = ledger.isWitnessed
+        state = Mutex(State(awaited: Set(ledger.peers.map(\.voter.node))))
+    }
+
+    func admits(_ frame: PeerFrame, from peer: NodeID) -> Bool {
+        guard isEnabled else { return true }
+        return state.withLock { state in
+            if state.isOpen(to: peer) { return true }
+            if frame.lane == .control, state.held.count < Self.heldMax { state.held.append((peer, frame)) }
+            return false
+        }
+    }
+
+    func hasCleared(_ peer: NodeID) -> Bool { state.withLock { $0.cleared.contains(peer) } }
+
+    /// - Parameter peer: nil stops waiting for the peers that have not reported.
+    /// - Returns: the held frames that may now be delivered.
+    func clear(_ peer: NodeID?) -> [(peer: NodeID, frame: PeerFrame)] {
+        state.withLock { state in
+            if let peer { state.cleared.insert(peer) }
+            state.awaited = peer == nil ? [] : state.awaited.subtracting(state.cleared)
+            let due = state.held.filter { state.isOpen(to: $0.peer) }
+            state.held = state.held.filter { !state.isOpen(to: $0.peer) }
+            return due
+        }
+    }
+}

@@ -1,0 +1,42 @@
+import Environment
+import Gateway
+import PeerCalls
+import Replication
+import Synchronization
+
+/// Requests what the live nodes have of some Raft groups, and wakes the core for each response.
+struct QuarantinePoll {
+    private final class Responses: Sendable {
+        /// Nil for a node whose call has failed.
+        let byNode = Mutex<[(node: NodeID, histories: [ReplicaHistory]?)]>([])
+    }
+
+    let groups: [RaftGroupID]
+    let deadline: Instant
+    private let responses = Responses()
+    private let cancellations: [@Sendable () -> Void]
+
+    init(of groups: [RaftGroupID], until deadline: Instant, _ context: CoreContext) {
+        (self.groups, self.deadline) = (groups, deadline)
+        let call = ReplicaHistoriesCall(sender: context.node.identity.voter, groups: groups)
+        let (responses, cores, core) = (responses, context.environment.cores, context.index)
+        // A peer that has not been checked may have lost history without knowing it.
+        let peers = context.node.nodes.living.filter { !context.node.gate.isEnabled || context.node.gate.hasCleared($0) }
+        cancellations = peers.map { node in
+            context.node.peerClient.send(call, to: node) { histories in
+                responses.byNode.withLock { $0.append((node, histories)) }
+                cores.wake(core: core)
+            }
+        }
+    }
+
+    var isComplete: Bool { responses.byNode.withLock { $0.count } == cancellations.count }
+
+    /// Stops waiting, and passes what has arrived to the quarantine.
+    func finish(_ quarantine: Quarantine) {
+        for cancel in cancellations { cancel() }
+        let received = responses.byNode.withLock { $0 }.filter { $0.histories != nil }
+        let (histories, responded) = (Dictionary(grouping: received.flatMap { $0.histories ?? [] }, by: \.group), Set(received.map(\.node)))
+        for group in groups { quarantine.decide(group, others: histories[group] ?? [], responded: responded) }
+    }
+}

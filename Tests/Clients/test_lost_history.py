@@ -1,0 +1,285 @@
+"""Nodes that come back with less than they acknowledged: damaged journals and checkpoints, disk snapshots, and disks from before a recovery."""
+
+import pathlib
+import shutil
+import time
+from collections.abc import Callable
+
+import pytest
+
+from adapters.confluent import Confluent
+from adapters.java import Java
+from harness.batches import batch
+from harness.cluster import Cluster, is_well
+from harness.node import Node
+from harness.records import Record
+from harness.waiting import until
+from harness.wire import Wire
+
+pytestmark = [pytest.mark.sleeps, pytest.mark.timeout(180)]
+
+NewCluster = Callable[..., Cluster]
+LOST = "this node has lost data that it acknowledged"
+RETIRED = "belongs to an earlier cluster epoch"
+
+
+def data(node: Node) -> pathlib.Path:
+    return node.directory / "data"
+
+
+def journal(node: Node) -> pathlib.Path:
+    return max(data(node).glob("journal/0*.journal"))
+
+
+def flip(path: pathlib.Path, within: bytes = b"") -> None:
+    """Flips one bit of the last occurrence of `within`, or of the last byte."""
+    content = bytearray(path.read_bytes())
+    content[content.rindex(within) if within else -1] ^= 1
+    path.write_bytes(content)
+
+
+def write(target: Cluster | Node, name: str) -> list[bytes]:
+    values = [f"{name}-{number}".encode() for number in range(20)]
+    Confluent(target.address).produce("t", 0, [Record(value) for value in values], idempotent=True)
+    return values
+
+
+def expect(target: Cluster | Node, values: list[bytes]) -> None:
+    for client in (Java(target.address), Confluent(target.address)):
+        assert [record.value for record in client.consume("t", 0, 0, len(values))] == values, client.name
+
+
+def filled(new_cluster: NewCluster, count: int = 3, replicas: int = 0) -> tuple[Cluster, list[bytes]]:
+    cluster = new_cluster(count)
+    with Wire(cluster.host, cluster.port) as wire:
+        assert wire.create_topic("t", 1, replicas=replicas or count) == 0
+    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
+    return cluster, write(cluster, "early")
+
+
+def snapshot(cluster: Cluster, node: Node) -> pathlib.Path:
+    cluster.pause(node)
+    copy = shutil.copytree(data(node), node.directory / "snapshot")
+    cluster.resume(node)
+    return copy
+
+
+def mount(node: Node, directory: pathlib.Path) -> None:
+    shutil.rmtree(data(node))
+    directory.rename(data(node))
+
+
+def refuses_to_run(node: Node, reason: str) -> None:
+    if node.process is None:
+        node.launch()
+    process, node.process = node.process, None
+    try:
+        assert process.wait(30) != 0
+    finally:
+        process.kill()
+    assert reason in node.log_tail()
+
+
+def until_healthy(cluster: Cluster) -> None:
+    until("the cluster is healthy", lambda: all(is_well(node) for node in cluster.nodes), timeout=60, pause=0.5)
+
+
+def recover(cluster: Cluster, node: Node) -> None:
+    assert node.says("martlet cluster recover --execute")
+    assert "recovered" in node.martlet("cluster", "recover", "--execute", bootstrap=cluster.address)
+    until_healthy(cluster)
+
+
+@pytest.mark.parametrize("damage", ["truncated", "flipped"])
+def test_a_single_node_reports_a_damaged_journal_end_and_needs_consent(new_node: Callable[..., Node], damage: str) -> None:
+    node = new_node()
+    with Wire(node.host, node.port) as wire:
+        assert wire.create_topic("t", 1) == 0
+        kept = write(node, "early")
+        assert wire.produce("t", 0, batch([b"payment"]))[0] == 0
+    node.kill()
+    if damage == "flipped":
+        flip(journal(node), b"payment")
+    else:
+        journal(node).write_bytes(journal(node).read_bytes().split(b"payment")[0])
+    before = journal(node).read_bytes()
+    refuses_to_run(node, "--accept-data-loss")
+    assert journal(node).read_bytes() == before
+
+    node.arguments.append("--accept-data-loss")
+    node.start()
+    kept += write(node, "late")
+    assert node.says("vote again")
+    node.stop()
+    node.arguments.pop()
+    node.start()
+    expect(node, kept)
+
+
+@pytest.mark.parametrize("damage", ["flipped", "flipped after a power loss", "rolled back"])
+def test_a_node_that_lost_a_record_waits_for_the_node_that_has_it(new_cluster: NewCluster, damage: str) -> None:
+    cluster, values = filled(new_cluster)
+    complete, lagging, damaged = cluster.nodes
+    old = snapshot(cluster, damaged)
+    values += write(cluster, "middle")
+    until_healthy(cluster)
+    lagging.stop()
+    time.sleep(2)
+    values += write(cluster, "payment")
+    cluster.pause(damaged)
+    complete.kill()
+    damaged.kill()
+    if damage == "rolled back":
+        mount(damaged, old)
+    else:
+        flip(journal(damaged), b"payment")
+    if "power" in damage:
+        (data(damaged) / "journal.durable").unlink()
+    lagging.launch()
+    damaged.launch()
+    assert damaged.says("which may have the only copy")
+    time.sleep(2)
+    assert not is_well(lagging)
+
+    complete.start()
+    until_healthy(cluster)
+    complete.kill()
+    expect(cluster, values + write(cluster, "late"))
+
+
+def test_a_rolled_back_node_repairs_itself_beside_a_running_leader(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    leader = cluster.leader("t", 0)
+    node = next(node for node in cluster.nodes if node is not leader)
+    old = snapshot(cluster, node)
+    values += write(cluster, "middle")
+    node.stop()
+    mount(node, old)
+    node.launch()
+    values += write(cluster, "during")
+    assert node.says(LOST)
+    until_healthy(cluster)
+    leader.kill()
+    expect(cluster, values + write(cluster, "late"))
+
+
+def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster, replicas=1)
+    node = cluster.leader("t", 0)
+    old = snapshot(cluster, node)
+    write(cluster, "lost")
+    node.stop()
+    mount(node, old)
+    node.start()
+    assert "martlet cluster recover" in node.martlet("cluster", "status", status=1)
+    recover(cluster, node)
+    expect(cluster, values + write(cluster, "late"))
+
+
+@pytest.mark.parametrize("count", [2, 3])
+def test_damaged_checkpoints_are_copied_from_the_one_node_that_has_them(new_cluster: NewCluster, count: int) -> None:
+    cluster, values = filled(new_cluster, count)
+    intact, *others = cluster.nodes
+    intact.martlet("groups", "reset-offsets", "g", "--topic", "t", "--to-offset", "7", "--create", "--execute")
+    for node in others:
+        node.stop()
+        checkpoints = [data(node) / "metadata/checkpoint", *data(node).glob("coordinators/*/checkpoint")]
+        for path in checkpoints:
+            flip(path)
+    for node in others:
+        node.launch()
+    assert others[0].says("is copied from the other nodes")
+    until_healthy(cluster)
+    if count == 3:
+        intact.kill()
+    assert cluster.committed("g", "t", [0]) == {0: 7}
+    expect(cluster, values + write(cluster, "late"))
+
+
+def test_two_damaged_journals_need_a_recovery_that_keeps_the_third_copy(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    until_healthy(cluster)
+    for node in cluster.nodes[1:]:
+        node.kill()
+        flip(journal(node), b"early")
+    for node in cluster.nodes[1:]:
+        node.launch()
+    recover(cluster, cluster.nodes[0])
+    expect(cluster, values + write(cluster, "late"))
+
+
+def test_old_disks_cannot_undo_a_recovery(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    survivor, *others = cluster.nodes
+    until_healthy(cluster)
+    for node in others:
+        node.kill()
+        data(node).rename(node.directory / "old")
+    for node in others:
+        node.launch()
+    recover(cluster, survivor)
+    values += write(cluster, "after")
+
+    for node in others:
+        node.kill()
+        data(node).rename(node.directory / "new")
+        (node.directory / "old").rename(data(node))
+    for node in others:
+        node.launch()
+    for node in others:
+        refuses_to_run(node, RETIRED)
+    # The old disks remember that, even when nobody is there to tell them.
+    survivor.kill()
+    for node in others:
+        refuses_to_run(node, RETIRED)
+        mount(node, node.directory / "new")
+    cluster.start()
+    expect(cluster, values)
+
+
+def test_a_rollback_that_no_running_node_could_notice_is_reported_and_mixes_no_histories(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    complete, lagging, rolled_back = cluster.nodes
+    lagging.stop()
+    old = snapshot(cluster, rolled_back)
+    write(cluster, "lost")
+    complete.stop()
+    rolled_back.kill()
+    mount(rolled_back, old)
+    lagging.launch()
+    rolled_back.start()
+    values += write(cluster, "late")
+    refuses_to_run(complete, RETIRED)
+    assert "may now exist only on that node" in lagging.martlet("cluster", "status", status=1)
+    expect(cluster, values)
+
+
+@pytest.mark.parametrize("late", [False, True])
+def test_empty_seed_nodes_join_the_node_that_has_the_data(new_cluster: NewCluster, late: bool) -> None:
+    cluster = new_cluster()
+    seeds, added = list(cluster.nodes), cluster.add()
+
+    def empty_seeds(*arguments: str) -> None:
+        for node in seeds:
+            node.kill()
+            shutil.rmtree(data(node))
+            node.arguments += arguments
+        # Until the other node has reached its longest pause between two attempts to connect.
+        time.sleep(2)
+        for node in seeds:
+            node.launch()
+
+    if late:
+        cluster.pause(added)
+    empty_seeds()
+    if late:
+        seeds[0].wait_ready()
+        cluster.resume(added)
+        until("the second cluster is reported", lambda: "--join-only" in seeds[0].martlet("cluster", "status", status=None), pause=0.5)
+        cluster.pause(added)
+        empty_seeds("--join-only")
+        assert seeds[0].says("still waiting for a node of an existing cluster")
+        cluster.resume(added)
+    for node in seeds:
+        assert node.says("this node joins the cluster")
+        assert (data(node) / "cluster").read_text() == (data(added) / "cluster").read_text()
