@@ -48,6 +48,7 @@ package struct Simulation: Sendable {
             if seed % 9 == 7, mutant == nil { Shortages.adjust(&profile) }
             if let nodes { profile.resize(to: nodes) }
             if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
+            if [1, 2, 4].contains(seed % 9), mutant == nil { HistoryFaults.adjust(&profile) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }
@@ -168,6 +169,7 @@ extension SimulatedWorld {
         try verifyOffsetFiles()
         try verifyPublished()
         try restoreCheck.run(in: self)
+        try MajorityLoss(self)?.run()
         try HealthCheck(self).run()
     }
 

@@ -83,6 +83,16 @@ package enum Coverage: String, CaseIterable, Sendable {
     case partitionCaughtUpBySnapshot
     /// A node restarted with an empty disk, to be rebuilt from the other nodes.
     case diskLost
+    /// A node started from an earlier snapshot of its disk.
+    case diskRolledBack
+    /// Synced bytes of a journal were flipped, truncated or deleted.
+    case journalDamaged
+    /// A node started with a damaged checkpoint of the metadata or of a coordinator shard.
+    case checkpointDamaged
+    /// A Raft group continued after an unclean election.
+    case recoveredUncleanly
+    /// A node stopped because its disk is from before a recovery.
+    case retiredDiskRejected
     /// Every node was upgraded, and the cluster raised its feature level.
     case featureLevelRaised
     case generationJoined

@@ -83,7 +83,7 @@ struct HealthCheck {
     }
 
     /// Lets time pass for the nodes alone. A node that is down stays down.
-    private func runNodes(for time: Int64) throws(SimulationFailure) {
+    func runNodes(for time: Int64) throws(SimulationFailure) {
         let end = world.queue.now + time
         while let event = world.queue.next(before: end) {
             switch event {

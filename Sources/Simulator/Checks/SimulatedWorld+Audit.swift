@@ -12,6 +12,7 @@ extension SimulatedWorld {
         check { () throws(SimulationFailure) in try compareReplicas() }
         check { () throws(SimulationFailure) in try BitRot.checkHealthyDisks(in: self) }
         restoreCheck.observe(self)
+        historyFaults.audit()
         var rot = bitRot
         rot?.strike(in: self)
         bitRot = rot

@@ -97,6 +97,9 @@ package final class SimulatedDisk: Disk {
     /// - Returns: the disk as the node's next incarnation finds it.
     package func kill() -> SimulatedDisk { SimulatedDisk(image.withLock { $0.afterKill() }) }
 
+    /// A snapshot of the volume: what a power loss would leave now. This disk goes on working.
+    package func snapshot() -> SimulatedDisk { SimulatedDisk(image.withLock { $0 }).crash() }
+
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
     /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk.
     package func stop(afterChanges count: Int) { image.withLock { $0.changesLeft = count } }

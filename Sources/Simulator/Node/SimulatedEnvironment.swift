@@ -7,6 +7,7 @@ final class SimulatedEnvironment: NodeEnvironment {
         var random: SeededRandom
         var crashReason: String?
         var isExplained = false
+        var expectedReason: String?
     }
 
     let key: NodeKey
@@ -64,6 +65,8 @@ final class SimulatedEnvironment: NodeEnvironment {
     /// Whether an injected disk fault explains the crash.
     var isCrashExplained: Bool { state.withLock { $0.isExplained } }
 
+    func expectCrash(_ reason: String) { state.withLock { $0.expectedReason = reason } }
+
     func random(for part: String) -> SeededRandom {
         state.withLock { state in
             var hash = FNV()
@@ -81,7 +84,7 @@ final class SimulatedEnvironment: NodeEnvironment {
         let isFirst = state.withLock { state in
             guard state.crashReason == nil else { return false }
             state.crashReason = reason
-            state.isExplained = isExplained
+            state.isExplained = isExplained || reason == state.expectedReason
             return true
         }
         guard isFirst else { return }

@@ -20,6 +20,8 @@ final class SimulatedNode {
     var held: [Event] = []
     /// Keeps the node from restarting until the faults are over.
     var staysDown = false
+    /// Whether synced data was ever taken from the journal, or the disk was rolled back.
+    var hasLostHistory = false
     private var random: SeededRandom
     /// One entry per incarnation, to check that none leaks after it has stopped.
     private(set) var lives: [EndedLife] = []
@@ -71,8 +73,13 @@ final class SimulatedNode {
 
     /// Gives the next incarnation an empty disk.
     func replaceDisk(seed: UInt64, directory: UInt64, faults: DiskFaults) {
+        mount(SimulatedDisk(seed: seed, faults: faults), directory: directory)
+    }
+
+    /// Gives the next incarnation another disk.
+    func mount(_ disk: SimulatedDisk, directory: UInt64) {
         invariant(alive == nil, "a disk is replaced while the node is down")
-        disk = SimulatedDisk(seed: seed, faults: faults)
+        self.disk = disk
         configuration.newDirectoryID = directory
     }
 

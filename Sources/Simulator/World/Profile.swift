@@ -16,6 +16,8 @@ struct Profile: Sendable {
     var disk = DiskFaults()
     /// One node's files get damaged (``BitRot``). Needs three nodes.
     var hasBitRot = false
+    /// See ``HistoryFaults`` and ``MajorityLoss``.
+    var hasHistoryFaults = false
     /// See ``SickDisks``.
     var hasSickDisks = false
     /// See ``Shortages``.

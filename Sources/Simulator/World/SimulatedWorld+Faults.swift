@@ -25,10 +25,9 @@ extension SimulatedWorld {
             if other != index { cut(index, other) }
         case .clog:
             let other = Int.random(in: 0..<nodes.count, using: &faultRandom)
-            if other != index {
-                network.clog(
-                    from: index, to: other, for: Int64.random(in: 1...profile.cutMax.nanosecondsSaturating, using: &faultRandom))
-            }
+            guard other != index else { return }
+            network.clog(
+                from: index, to: other, for: Int64.random(in: 1...profile.cutMax.nanosecondsSaturating, using: &faultRandom))
         case .isolate: isolate(index)
         case .freeze:
             isolate(index)
@@ -44,8 +43,7 @@ extension SimulatedWorld {
             queue.post(
                 after: Int64.random(in: 1...profile.traffic.fullMax.nanosecondsSaturating, using: &faultRandom), .space(node: index))
         case .lostDisk: loseDisk(of: node)
-        case .checkpoint:
-            node.alive?.node.checkpointAll {}
+        case .checkpoint: node.alive?.node.checkpointAll {}
         }
     }
 
