@@ -121,12 +121,13 @@ package final class Node: Sendable {
         if let image = metadataCheckpoint?.image { gateway.metadata.publish(image) }
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         var refusal: StartError?
+        let hasCheckpoint = metadataCheckpoint != nil
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
                 mutant: configuration.mutant, clock: environment.clock, client: client
             ) { end in
-                do throws(StartError) { try history.review(end) } catch { refusal = error }
+                do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint) } catch { refusal = error }
                 return refusal == nil
             }
             journal = opened.journal
@@ -136,6 +137,7 @@ package final class Node: Sendable {
             throw refusal ?? .journal(error)
         }
         if let refusal { throw refusal }
+        history.ledger.saveOrWarn()
     }
 
     /// Creates a core and opens its partitions. Call it once for each core, on that core. The calls may run concurrently.
@@ -184,6 +186,7 @@ package final class Node: Sendable {
             defer { progress.hasCaughtUp = true }
             return !progress.hasCaughtUp
         }
+        if isNew, gate.isEnabled { releaseSoleVoters() }
         if isNew { for inbox in inboxes { inbox.post { $0.openPostponed() } } }
     }
 

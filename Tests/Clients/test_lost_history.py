@@ -168,10 +168,16 @@ def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_clus
     node = cluster.leader("t", 0)
     old = snapshot(cluster, node)
     write(cluster, "lost")
-    node.stop()
+    for stopped in sorted(cluster.nodes, key=lambda other: other is not node):
+        stopped.stop()
     mount(node, old)
     node.start()
-    assert "martlet cluster recover" in node.martlet("cluster", "status", status=1)
+    with Wire(node.host, node.port) as wire:
+        assert wire.produce("t", 0, batch([b"unchecked"]))[0] != 0
+    for other in cluster.nodes:
+        if other is not node:
+            other.launch()
+    until("the loss is reported", lambda: "martlet cluster recover" in node.martlet("cluster", "status", status=None), pause=0.5)
     recover(cluster, node)
     expect(cluster, values + write(cluster, "late"))
 
@@ -186,9 +192,14 @@ def test_damaged_checkpoints_are_copied_from_the_one_node_that_has_them(new_clus
         checkpoints = [data(node) / "metadata/checkpoint", *data(node).glob("coordinators/*/checkpoint")]
         for path in checkpoints:
             flip(path)
+    # A restart in the middle of the repair must not make it forget anything.
+    cluster.pause(intact)
     for node in others:
         node.launch()
-    assert others[0].says("is copied from the other nodes")
+        assert node.says("is copied from the other nodes")
+        node.kill()
+        node.launch()
+    cluster.resume(intact)
     until_healthy(cluster)
     if count == 3:
         intact.kill()
@@ -204,7 +215,46 @@ def test_two_damaged_journals_need_a_recovery_that_keeps_the_third_copy(new_clus
         flip(journal(node), b"early")
     for node in cluster.nodes[1:]:
         node.launch()
+    kept = data(cluster.nodes[1]) / "journal.damaged"
+    until("the damaged files are kept", lambda: any(b"early-1" in path.read_bytes() for path in kept.glob("*.journal")))
     recover(cluster, cluster.nodes[0])
+    until("the damaged files are removed", lambda: not kept.exists())
+    expect(cluster, values + write(cluster, "late"))
+
+
+def test_a_single_node_without_its_journal_does_not_start(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    node.stop()
+    shutil.rmtree(data(node) / "journal")
+    (data(node) / "journal.durable").unlink()
+    refuses_to_run(node, "the journal is missing")
+
+
+def test_a_damaged_record_of_witnesses_needs_no_operator(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster, replicas=1)
+    node = cluster.leader("t", 0)
+    node.stop()
+    flip(data(node) / "history/checkpoint")
+    node.start()
+    until_healthy(cluster)
+    expect(cluster, values)
+
+
+def test_a_backup_from_before_the_cluster_grew_needs_a_recovery(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(1)
+    node = cluster.nodes[0]
+    node.martlet("topics", "create", "t", "--partitions", "1")
+    values = write(cluster, "early")
+    old = snapshot(cluster, node)
+    cluster.add()
+    cluster.add()
+    until_healthy(cluster)
+    write(cluster, "lost")
+    node.stop()
+    mount(node, old)
+    node.launch()
+    assert node.says(LOST)
+    recover(cluster, node)
     expect(cluster, values + write(cluster, "late"))
 
 
@@ -237,7 +287,8 @@ def test_old_disks_cannot_undo_a_recovery(new_cluster: NewCluster) -> None:
     expect(cluster, values)
 
 
-def test_a_rollback_that_no_running_node_could_notice_is_reported_and_mixes_no_histories(new_cluster: NewCluster) -> None:
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_rollback_that_no_running_node_could_notice_is_reported_and_mixes_no_histories(new_cluster: NewCluster, restarts: bool) -> None:
     cluster, values = filled(new_cluster)
     complete, lagging, rolled_back = cluster.nodes
     lagging.stop()
@@ -249,8 +300,18 @@ def test_a_rollback_that_no_running_node_could_notice_is_reported_and_mixes_no_h
     lagging.launch()
     rolled_back.start()
     values += write(cluster, "late")
+    if restarts:
+        for node in (lagging, rolled_back):
+            node.stop()
+        for node in (lagging, rolled_back):
+            node.launch()
     refuses_to_run(complete, RETIRED)
-    assert "may now exist only on that node" in lagging.martlet("cluster", "status", status=1)
+    lagging.wait_ready()
+    rolled_back.wait_ready()
+    until("the fork is reported", lambda: "may now exist only on that node" in lagging.martlet("cluster", "status", status=1), pause=0.5)
+    shutil.rmtree(data(complete))
+    complete.launch()
+    until_healthy(cluster)
     expect(cluster, values)
 
 

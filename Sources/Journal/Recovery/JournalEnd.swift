@@ -1,4 +1,4 @@
-import Environment
+public import Environment
 
 /// How the journal ends, as found at startup before any file is changed.
 public struct JournalEnd: Sendable {
@@ -16,9 +16,11 @@ public struct JournalEnd: Sendable {
 }
 
 extension JournalRecovery {
-    /// Removes everything from the damage on. Newer files go first, so that an interruption leaves no gap.
+    /// Moves everything from the damage on aside. Newer files go first, so that an interruption leaves no gap.
     func cutAtDamage() throws(DiskError) {
-        for number in unused.reversed() { try disk.remove(path(number)) }
+        let kept = DamagedJournal(of: directory, on: disk)
+        if let tail { try kept.copy(path(tail.segment), segment: tail.segment) }
+        for number in unused.reversed() { try disk.rename(path(number), to: kept.path(number)) }
         // Segment numbers are used again, so a spare's old bytes could pass their checksums.
         for number in spares { try disk.remove(directory + "/" + SegmentName.spare(number)) }
         guard let tail else { return }
@@ -26,5 +28,28 @@ extension JournalRecovery {
         let file = try disk.open(path(tail.segment), .readWrite)
         try file.truncate(to: tail.end)
         try file.sync()
+    }
+}
+
+/// The files of a journal from its damage on. They may hold the only copy of a record, so they stay until the node has recovered.
+public struct DamagedJournal {
+    private let disk: any Disk
+    private let directory: String
+
+    public init(of journal: String = "journal", on disk: any Disk) { (self.disk, directory) = (disk, journal + ".damaged") }
+
+    fileprivate func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
+
+    /// A copy from an earlier, interrupted start is kept, because the file may have been truncated since.
+    fileprivate func copy(_ file: String, segment: UInt64) throws(DiskError) {
+        try disk.createDirectory(directory)
+        if try !disk.exists(path(segment)), let bytes = try disk.contents(file, max: .max) { try disk.replace(path(segment), with: bytes) }
+        try disk.syncPath(directory)
+    }
+
+    public func remove() throws(DiskError) {
+        guard try disk.exists(directory) else { return }
+        for name in try disk.list(directory) { try disk.remove(directory + "/" + name) }
+        try disk.remove(directory)
     }
 }

@@ -30,14 +30,27 @@ struct ClusterEpoch {
 
     /// Retires a peer that has returned with entries which this node forgot unnoticed, and which the cluster has replaced since.
     func retireAfterFork(_ peer: VoterID) {
+        node.history.ledger.update { $0.forkedPeers.append(peer) }
         retire([peer])
-        let problem = NodeProblem(
+        node.environment.log(.error, Self.fork(at: peer.node).text)
+    }
+
+    /// Keeps each fork in the health verdict until its node has a new data directory or is removed.
+    func reportForks() {
+        for peer in node.history.ledger.current.forkedPeers {
+            let isOver = node.hasCaughtUp && node.gateway.metadata.current.voter(on: peer.node) != peer
+            node.problems.set("fork-\(peer)", isOver ? nil : Self.fork(at: peer.node))
+            if isOver { node.history.ledger.update { $0.forkedPeers.removeAll { $0 == peer } } }
+        }
+    }
+
+    private static func fork(at peer: NodeID) -> NodeProblem {
+        NodeProblem(
             .lostHistory,
-            "the node was started with an outdated data directory while node \(peer.node), the only one that could notice, was down; "
-                + "acknowledged records may now exist only on that node",
-            remedy: "keep a copy of node \(peer.node)'s data directory, start it with an empty one, and then restart this node")
-        node.environment.log(.error, "\(problem.text): \(problem.remedy)")
-        node.problems.set("fork-\(peer.node)", problem)
+            "the node was started with an outdated data directory while node \(peer), the only one that could notice, was down; "
+                + "acknowledged records may now exist only on that node, as do its partitions with one replica",
+            remedy: "keep a copy of node \(peer)'s data directory, and start it with an empty one. To keep its history instead, empty all "
+                + "other nodes, start it with --accept-data-loss, and run `martlet cluster recover --execute`")
     }
 
     /// Blocks for a write if any of the directories was not retired yet.

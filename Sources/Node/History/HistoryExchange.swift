@@ -44,6 +44,8 @@ final class HistoryExchange: CoreService {
             let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false
             if !isCurrent || !living.contains(peer) || !node.gate.hasCleared(peer) { report(to: peer) }
         }
+        noteActivity()
+        ClusterEpoch(node).reportForks()
         saveIfDue(at: now)
         return nil
     }
@@ -58,9 +60,18 @@ final class HistoryExchange: CoreService {
         let (known, hasChecked) = (ledger.current, checked.contains(peer))
         let report = HistoryReport(
             sender: own, own: hasChecked ? progress : nil, remembered: known.witness(of: peer), retired: known.retired,
-            hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer), hasCaughtUp: node.hasCaughtUp)
+            hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer))
         sent[peer] = (report.own, context.environment.clock.now)
         node.peerClient.notify(peer, of: report)
+    }
+
+    /// Records that this run has taken part in the cluster. Without the gate, it may do so before any peer has checked it.
+    private func noteActivity() {
+        guard let run = ledger.current.starts.last?.run, ledger.current.lastActiveRun != run, node.gate.isEnabled, node.gate.isOpenToAny,
+            node.hasCaughtUp
+        else { return }
+        ledger.update { $0.lastActiveRun = run }
+        nextSave = nextSave.map { _ in .origin }
     }
 
     private func saveIfDue(at now: Instant) {
@@ -83,7 +94,7 @@ final class HistoryExchange: CoreService {
             !ledger.current.covers(remembered, flush: node.durableFlush)
         {
             // The cluster has continued from the outdated data without this peer, so the peer now has a second history.
-            if node.gate.isEnabled, node.hasCaughtUp, !report.hasCaughtUp, !checked.isEmpty, !checked.contains(peer) {
+            if remembered.run < ledger.current.lastActiveRun, !checked.contains(peer) {
                 ClusterEpoch(node).retireAfterFork(report.sender)
                 return self.report(to: peer)
             }
@@ -97,6 +108,7 @@ final class HistoryExchange: CoreService {
 
     private func clear(_ peer: NodeID?) {
         for (peer, frame) in node.gate.clear(peer) { node.spread(frame, from: peer) }
+        if node.gate.isEnabled, node.gate.isOpenToAny { node.releaseSoleVoters() }
     }
 }
 
@@ -105,9 +117,9 @@ extension Node {
     func quarantineAll(_ evidence: String, after run: UInt64 = 0) {
         history.noteLoss(evidence, flush: durableFlush, after: run)
         // Raft messages take the same inbox, so none overtakes this.
-        for inbox in replicationInboxes {
-            inbox.post { core in for group in core.groups { core.quarantine.add(group, .proven) } }
-        }
+        for inbox in replicationInboxes { inbox.post { $0.quarantine.addAll() } }
         history.ledger.saveOrWarn()
     }
+
+    func releaseSoleVoters() { for inbox in replicationInboxes { inbox.post { $0.quarantine.releaseSoleVoters() } } }
 }

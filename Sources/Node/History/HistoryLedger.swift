@@ -1,4 +1,4 @@
-import Coordination
+package import Coordination
 package import Environment
 package import PeerCalls
 import Raft
@@ -12,6 +12,10 @@ package struct HistoryLedger: Equatable, Sendable {
     package private(set) var starts: [JournalWitness] = []
     /// Runs before this one are not checked. They are too old, or their loss is already known.
     private var oldestRun: UInt64 = 0
+    /// The latest run in which this node was part of a working cluster.
+    var lastActiveRun: UInt64 = 0
+    /// The retired peers that hold a history which this node forgot unnoticed, until they are replaced.
+    var forkedPeers: [VoterID] = []
     /// How far each peer's journal was durable.
     package private(set) var peers: [JournalWitness] = []
     /// The data directories whose history a recovery has replaced, sorted. This set is the cluster epoch: it only grows.
@@ -19,7 +23,7 @@ package struct HistoryLedger: Equatable, Sendable {
     /// The loss from which the node's replicas have not all recovered yet.
     package var loss = HistoryLoss.intact
     /// The Raft groups that have lost their checkpoints, and have not caught up yet.
-    package var emptiedGroups: [RaftGroupID] = []
+    package var emptiedGroups: [EmptiedGroup] = []
 
     private static let startsMax = 256
 
@@ -36,11 +40,11 @@ package struct HistoryLedger: Equatable, Sendable {
         oldestRun = starts[0].run
     }
 
-    /// Records a proven loss, and begins a run. What peers remember of earlier runs then proves nothing new.
-    package mutating func beginAfterLoss(_ start: JournalWitness) {
+    /// Records a loss, and begins a run. What peers remember of earlier runs then proves nothing new.
+    package mutating func begin(_ start: JournalWitness, after loss: HistoryLoss) {
         begin(start)
         starts.removeFirst(starts.count - 1)
-        (oldestRun, loss) = (starts[0].run, .proven)
+        (oldestRun, self.loss) = (starts[0].run, loss)
     }
 
     /// Whether this data directory has everything that a peer saw as durable.
@@ -76,6 +80,8 @@ package struct HistoryLedger: Equatable, Sendable {
             ledger.isWitnessed = try reader.flag()
             ledger.starts = try .init(from: &reader)
             ledger.oldestRun = try reader.int()
+            ledger.lastActiveRun = try reader.int()
+            ledger.forkedPeers = try .init(from: &reader)
             ledger.peers = try .init(from: &reader)
             ledger.retired = try .init(from: &reader)
             ledger.loss = try .init(from: &reader)
@@ -88,9 +94,25 @@ package struct HistoryLedger: Equatable, Sendable {
 
     func write(to disk: any Disk, as owner: VoterID) throws(DiskError) {
         var writer = EntryWriter()
-        let fields: [any PeerValue] = [isWitnessed, starts, oldestRun, peers, retired, loss, emptiedGroups]
+        let fields: [any PeerValue] = [isWitnessed, starts, oldestRun, lastActiveRun, forkedPeers, peers, retired, loss, emptiedGroups]
         for field in fields { field.write(to: &writer) }
         try ImageCheckpoint(mark: .initial(Configuration(voters: [owner])), image: writer.buffer)
             .write(to: disk, directory: Self.directory, magic: Self.magic)
+    }
+}
+
+/// A Raft group that has lost its checkpoint, and where its log ended then.
+package struct EmptiedGroup: PeerValue, Equatable {
+    var group: RaftGroupID
+    var last: LogPosition
+
+    init(_ group: RaftGroupID, last: LogPosition) { (self.group, self.last) = (group, last) }
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        try self.init(.init(from: &reader), last: .init(from: &reader))
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        group.write(to: &writer)
+        last.write(to: &writer)
     }
 }

@@ -23,11 +23,14 @@ final class HistoryRepair: CoreService {
     /// metadata, and after which they have all recovered.
     private var handled = (metadata: 0, opened: 0, recovered: 0)
     private var problem: NodeProblem?
+    /// Before this time, a node that has not responded may still be connecting.
+    private var blameFrom: Instant?
 
     private var history: NodeHistory { context.node.history }
 
     init(_ context: CoreContext, leftovers: LeftoverCleaner) {
         (self.context, self.leftovers, quarantine) = (context, leftovers, context.replication.quarantine)
+        if context.node.gate.isEnabled { quarantine.holdSoleVoters() }
         quarantine.onLoss = { [node = context.node] in node.quarantineAll($0) }
     }
 
@@ -39,7 +42,7 @@ final class HistoryRepair: CoreService {
             guard poll.isComplete || now >= poll.deadline else { return poll.deadline }
             poll.finish(quarantine)
             self.poll = nil
-            if history.isAlone { recover(poll.groups) }
+            if history.recoversAlone { recover(poll.groups) }
         }
         if remaining.isEmpty {
             guard now >= nextPass else { return nextPass }
@@ -56,7 +59,8 @@ final class HistoryRepair: CoreService {
     private func beginPass(after losses: Int, at now: Instant) {
         remaining = quarantine.groups[...]
         nextPass = now + Self.passInterval * (1 + remaining.count / Self.groupsPerPoll)
-        let found = describe(remaining)
+        blameFrom = blameFrom ?? now + .seconds(2)
+        let found = describe(remaining, namesAbsent: now >= blameFrom ?? now)
         if found != problem { context.node.problems.set("history-\(context.index)", found) }
         if let found, context.isHome, found.remedy != problem?.remedy {
             context.environment.log(.warning, "\(found.text): \(found.remedy)")
@@ -95,14 +99,14 @@ final class HistoryRepair: CoreService {
         }
     }
 
-    private func describe(_ groups: ArraySlice<RaftGroupID>) -> NodeProblem? {
+    private func describe(_ groups: ArraySlice<RaftGroupID>, namesAbsent: Bool) -> NodeProblem? {
         guard !groups.isEmpty else { return nil }
         var (awaited, needsRecovery) = (Set<NodeID>(), false)
         for group in groups {
-            if case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
+            if namesAbsent, case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
             if quarantine.verdict(of: group) == .needsRecovery { needsRecovery = true }
         }
-        let cause = history.loss == .suspected ? "has discarded a torn write" : "has lost data that it acknowledged"
+        let cause = history.loss == .suspected ? "may have lost its last write" : "has lost data that it acknowledged"
         let names = awaited.sorted().map(\.description).joined(separator: ", ")
         let remedy =
             if !awaited.isEmpty {

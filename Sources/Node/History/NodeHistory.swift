@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import Journal
 import PeerCalls
+import Raft
 package import Replication
 import Synchronization
 
@@ -16,10 +17,9 @@ package final class NodeHistory: Sendable {
     }
 
     package let ledger: LedgerStore
-    /// Whether there is no other node to repair from.
-    let isAlone: Bool
-    /// Whether the node may start with less than it has acknowledged.
-    private let mayLose: Bool
+    private let hasPeers: Bool
+    private let hasOneFounder: Bool
+    private let acceptsDataLoss: Bool
     private let own: VoterID
     private let environment: any NodeEnvironment
     private let state = Mutex(State())
@@ -37,19 +37,27 @@ package final class NodeHistory: Sendable {
         }
         guard !found.retired.contains(own) || configuration.acceptsDataLoss else { throw .retiredDirectory }
         (self.own, self.environment, ledgerDamage) = (own, environment, damage)
-        isAlone = !hasPeers || !found.isWitnessed && (configuration.firstVoters?.count ?? 1) == 1
-        mayLose = configuration.acceptsDataLoss || found.isWitnessed && !isAlone
+        (self.hasPeers, acceptsDataLoss) = (hasPeers, configuration.acceptsDataLoss)
+        hasOneFounder = (configuration.firstVoters?.count ?? 1) == 1
         ledger = LedgerStore(found, of: own, environment: environment)
         ledger.update { $0.reinstate(own) }
     }
 
+    /// Whether there is no other node to repair from.
+    private var isAlone: Bool { !hasPeers || hasOneFounder && !ledger.current.isWitnessed }
+    /// Whether the node may start with less than it has acknowledged.
+    private var mayLose: Bool { acceptsDataLoss || hasPeers && ledger.current.isWitnessed }
+    /// Whether the operator has consented to unclean elections on a node without peers.
+    var recoversAlone: Bool { acceptsDataLoss && isAlone }
+
     // MARK: - Finding a loss
 
-    /// Judges the journal's end at startup. A loss is recorded before the journal removes its evidence.
-    func review(_ end: JournalEnd) throws(StartError) {
-        var evidence = ledgerDamage
-        if let start = ledger.current.starts.last, start.flush > end.lastFlush {
-            evidence = "the journal is shorter than at the last start"
+    /// Judges the journal's end at startup. A proven loss is saved before the journal removes its evidence. Otherwise the caller saves the
+    /// ledger when the journal is open, because only then is its last flush durable.
+    func review(_ end: JournalEnd, hasCheckpoint: Bool) throws(StartError) {
+        var evidence = isRecovering && isAlone ? "the recovery from an earlier loss has not finished" : nil
+        if end.lastFlush < max(ledger.current.starts.last?.flush ?? 0, hasCheckpoint ? 1 : 0) {
+            evidence = "the journal is missing, or older than the other files"
         }
         if case .lost(let error) = end.condition { evidence = error.description }
         if let evidence {
@@ -57,21 +65,27 @@ package final class NodeHistory: Sendable {
             noteLoss(evidence, flush: end.lastFlush)
             do throws(DiskError) { return try ledger.save() } catch { throw .disk(error) }
         }
-        ledger.update { $0.begin(JournalWitness(voter: own, run: runOfNow, flush: end.lastFlush)) }
+        let start = JournalWitness(voter: own, run: runOfNow, flush: end.lastFlush)
+        if let ledgerDamage, !isAlone {
+            environment.log(.warning, "\(ledgerDamage): this node compares its replicas with the other nodes before it votes")
+            ledger.update { $0.begin(start, after: .suspected) }
+        } else {
+            ledger.update { $0.begin(start) }
+        }
         if case .torn = end.condition {
             environment.log(.warning, "the journal's last write is incomplete and is discarded: a crash has probably interrupted it")
-            ledger.update { if $0.isWitnessed, !isAlone { $0.loss = max($0.loss, .suspected) } }
+            ledger.update { if $0.isWitnessed, hasPeers { $0.loss = max($0.loss, .suspected) } }
         }
         if isRecovering { beginRecovery { _ in } }
-        ledger.saveOrWarn()
     }
 
     /// Records that synced data is gone. The caller puts the open replicas into quarantine.
     /// - Parameter run: a run that a peer remembers.
     func noteLoss(_ evidence: String, flush: UInt64, after run: UInt64 = 0) {
-        let next = isAlone ? "It continues without that data" : "It does not vote or lead until it has repaired itself from the other nodes"
+        let next =
+            recoversAlone ? "It continues without that data" : "It does not vote or lead until it has repaired itself from the other nodes"
         environment.log(.error, "this node has lost data that it acknowledged: \(evidence). \(next)")
-        beginRecovery { $0.beginAfterLoss(JournalWitness(voter: own, run: max(runOfNow, run &+ 1), flush: flush)) }
+        beginRecovery { $0.begin(JournalWitness(voter: own, run: max(runOfNow, run &+ 1), flush: flush), after: .proven) }
     }
 
     /// Reads the checkpoint of the metadata or of a coordinator shard. A damaged one counts as missing.
@@ -86,12 +100,13 @@ package final class NodeHistory: Sendable {
     }
 
     /// Durably records that a Raft group starts without the checkpoint on which its log builds.
-    func noteLostCheckpoint(of group: RaftGroupID, in directory: String) throws(StartError) {
+    func noteLostCheckpoint(of group: RaftGroupID, in directory: String, last: LogPosition) throws(StartError) {
         let evidence = "\(ImageCheckpoint.path(directory)) is damaged, missing or outdated"
         if isAlone, group == .metadata { throw .group(group, "\(evidence): restore a backup, or restore from the archive") }
         guard mayLose else { throw .lostHistory(evidence, isAlone: isAlone) }
         environment.log(.error, "\(evidence): Raft group \(group) \(isAlone ? "continues without it" : "is copied from the other nodes")")
-        beginRecovery { if !$0.emptiedGroups.contains(group) { $0.emptiedGroups.append(group) } }
+        let emptied = EmptiedGroup(group, last: last)
+        beginRecovery { if !$0.emptiedGroups.contains(emptied) { $0.emptiedGroups.append(emptied) } }
         do throws(DiskError) { try ledger.save() } catch { throw .disk(error) }
     }
 
@@ -118,8 +133,14 @@ package final class NodeHistory: Sendable {
     /// What a replica that is not open yet may have lost.
     func loss(of group: RaftGroupID) -> HistoryLoss {
         guard lossCount > 0 else { return .intact }
-        if ledger.current.emptiedGroups.contains(group) { return .proven }
+        if ledger.current.emptiedGroups.contains(where: { $0.group == group }) { return .proven }
         return state.withLock { state in group.isPartition && state.firstNewPartition.map { group >= $0 } == true ? .intact : state.loss }
+    }
+
+    /// Where the log of a Raft group ended when it lost its checkpoint. Nil if the journal may have lost entries too.
+    func formerLast(of group: RaftGroupID) -> LogPosition? {
+        guard lossCount > 0, loss == .intact else { return nil }
+        return ledger.current.emptiedGroups.filter { $0.group == group }.map(\.last).max { !$0.isAtLeastAsUpToDate(as: $1) }
     }
 
     func noteMetadataCaughtUp(nextPartition: RaftGroupID) { state.withLock { $0.firstNewPartition = nextPartition } }
@@ -133,7 +154,13 @@ package final class NodeHistory: Sendable {
             ledger.update { ($0.loss, $0.emptiedGroups) = (.intact, []) }
             environment.log(.info, "all replicas on this node are up to date, and vote again")
         }
-        environment.backgroundLane.run { [ledger] in ledger.saveOrWarn() }
+        environment.backgroundLane.run { [self] in
+            guard !isRecovering else { return }
+            do throws(DiskError) { try DamagedJournal(on: environment.disk).remove() } catch {
+                environment.log(.warning, "cannot remove the damaged part of the journal: \(error)")
+            }
+            ledger.saveOrWarn()
+        }
     }
 }
 

@@ -36,6 +36,8 @@ final class PeerGate: Sendable {
         }
     }
 
+    var isOpenToAny: Bool { state.withLock { $0.awaited.isEmpty && !$0.cleared.isEmpty } }
+
     func hasCleared(_ peer: NodeID) -> Bool { state.withLock { $0.cleared.contains(peer) } }
 
     /// - Parameter peer: nil stops waiting for the peers that have not reported.

@@ -64,8 +64,8 @@ final class ReplicaOpener {
         let journaled = given ?? context.node.takeRecovered(group)
         // A checkpoint may remain from a removed replica. The later entries and the vote of that replica are forgotten all the same.
         let isNewcomer = isNewcomer && journaled.entries.isEmpty && (mark.index == .zero || journaled.isForgotten)
-        let (loss, hasLostCheckpoint) = (context.node.history.loss(of: group), journaled.released.index > mark.index)
-        if hasLostCheckpoint { try context.node.history.noteLostCheckpoint(of: group, in: directory) }
+        let (history, hasLostCheckpoint) = (context.node.history, journaled.released.index > mark.index)
+        if hasLostCheckpoint { try history.noteLostCheckpoint(of: group, in: directory, last: journaled.last) }
         let continues = journaled.term(at: mark.index) == mark.term
         if !continues, mark.index > .zero, context.node.configuration.mutant != .checkpointNameNotSynced {
             // The journal will restart after the mark, so the checkpoint must be durable. The process may have died before it synced the
@@ -88,11 +88,8 @@ final class ReplicaOpener {
             let replication = context.replication
             let replica = try replication.add(
                 group, machine: machine, recovered: recovered, restartsJournal: !continues && !hasLostCheckpoint)
-            if hasLostCheckpoint {
-                replication.quarantine.addWithoutCheckpoint(group, formerLast: loss == .intact ? journaled.last : nil)
-            } else {
-                replication.quarantine.add(group, loss)
-            }
+            replication.quarantine.add(
+                group, history.loss(of: group), formerLast: history.formerLast(of: group), isDetached: hasLostCheckpoint)
             return replica
         } catch {
             throw .group(group, "its journal and its checkpoint contradict each other: \(error)")

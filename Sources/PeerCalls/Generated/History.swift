@@ -46,12 +46,9 @@ package struct HistoryReport: PeerNotification, Equatable {
     /// Whether the sender has checked a report of the recipient.
     package var hasChecked: Bool
     package var wantsReply: Bool
-    /// Whether the sender has been part of a working cluster since it started.
-    package var hasCaughtUp: Bool
 
     package init(
-        sender: VoterID, own: JournalWitness?, remembered: JournalWitness?, retired: [VoterID], hasChecked: Bool, wantsReply: Bool,
-        hasCaughtUp: Bool
+        sender: VoterID, own: JournalWitness?, remembered: JournalWitness?, retired: [VoterID], hasChecked: Bool, wantsReply: Bool
     ) {
         self.sender = sender
         self.own = own
@@ -59,7 +56,6 @@ package struct HistoryReport: PeerNotification, Equatable {
         self.retired = retired
         self.hasChecked = hasChecked
         self.wantsReply = wantsReply
-        self.hasCaughtUp = hasCaughtUp
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
@@ -69,10 +65,7 @@ package struct HistoryReport: PeerNotification, Equatable {
         let retired = try [VoterID](from: &reader)
         let hasChecked = try Bool(from: &reader)
         let wantsReply = try Bool(from: &reader)
-        let hasCaughtUp = try Bool(from: &reader)
-        self.init(
-            sender: sender, own: own, remembered: remembered, retired: retired, hasChecked: hasChecked, wantsReply: wantsReply,
-            hasCaughtUp: hasCaughtUp)
+        self.init(sender: sender, own: own, remembered: remembered, retired: retired, hasChecked: hasChecked, wantsReply: wantsReply)
     }
 
     package func write(to writer: inout EntryWriter) {
@@ -82,7 +75,6 @@ package struct HistoryReport: PeerNotification, Equatable {
         self.retired.write(to: &writer)
         self.hasChecked.write(to: &writer)
         self.wantsReply.write(to: &writer)
-        self.hasCaughtUp.write(to: &writer)
     }
 }
 

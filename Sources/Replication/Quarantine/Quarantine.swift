@@ -20,6 +20,8 @@ public final class Quarantine {
 
     private unowned let core: ReplicationCore
     private var entries: [RaftGroupID: Entry] = [:]
+    /// Nil unless sole voters are held back.
+    private var heldSoleVoters: [RaftGroupID]?
     /// Called with the evidence when a leader shows that this node has lost entries. Without it, the node stops.
     public var onLoss: ((String) -> Void)?
 
@@ -32,26 +34,41 @@ public final class Quarantine {
 
     // MARK: - Entering
 
-    public func add(_ group: RaftGroupID, _ loss: HistoryLoss) {
-        guard loss != .intact, let replica = core.replica(group) else { return }
-        let isDetached = entries[group].map { $0.replica === replica && $0.hasDetachedJournal } ?? false
-        entries[group] = Entry(replica: replica, loss: loss, hasDetachedJournal: isDetached)
+    /// Call this for every replica that is opened. Without a loss, it only holds back a sole voter.
+    /// - Parameters:
+    ///   - formerLast: the last entry that the replica had before the loss, if that is known.
+    ///   - isDetached: the replica was opened without its checkpoint, and so without its log.
+    public func add(_ group: RaftGroupID, _ loss: HistoryLoss, formerLast: LogPosition? = nil, isDetached: Bool = false) {
+        guard loss != .intact || heldSoleVoters != nil, let replica = core.replica(group) else { return }
+        if loss == .intact {
+            guard group.isPartition, replica.configuration.voters == [core.voter] else { return }
+            heldSoleVoters?.append(group)
+        } else {
+            let wasDetached = entries[group].map { $0.replica === replica && $0.hasDetachedJournal } ?? false
+            entries[group] = Entry(replica: replica, loss: loss, formerLast: formerLast, hasDetachedJournal: isDetached || wasDetached)
+        }
         replica.raft.abstain(in: .zero)
         core.markDirty(replica)
     }
 
-    /// Adds a replica that was opened without its checkpoint, and so without its log.
-    /// - Parameter formerLast: the last entry that it had, if the journal is intact.
-    public func addWithoutCheckpoint(_ group: RaftGroupID, formerLast: LogPosition?) {
-        add(group, .proven)
-        entries[group]?.formerLast = formerLast
-        entries[group]?.hasDetachedJournal = true
+    /// Adds all replicas of the core, after a proven loss.
+    public func addAll() { for group in core.groups { add(group, .proven) } }
+
+    /// Keeps partitions with one replica from leading. They need no peer for that, so none could tell them of a rollback in time.
+    public func holdSoleVoters() { heldSoleVoters = [] }
+
+    public func releaseSoleVoters() {
+        for group in heldSoleVoters ?? [] where !contains(group) {
+            core.replica(group)?.raft.abstains = false
+            core.replica(group)?.campaign()
+        }
+        heldSoleVoters = nil
     }
 
     /// Handles a replica that Raft has halted.
     func handle(_ violation: Violation, of group: RaftGroupID) {
         if case .commitBeyondLog(let commit, let last) = violation, let onLoss {
-            add(group, .proven)
+            addAll()
             return onLoss("it acknowledged entry \(commit) of Raft group \(group), but its log ends at entry \(last)")
         }
         core.environment.crash(

@@ -147,8 +147,8 @@ import TransactionCoordinator
         let (voter, voterBytes, five) = (VoterID(node: NodeID(1), directory: 2), "000000010000000000000002", "0000000000000005")
         let report = HistoryReport(
             sender: voter, own: JournalWitness(voter: voter, run: 5, flush: 6), remembered: nil, retired: [voter], hasChecked: true,
-            wantsReply: false, hasCaughtUp: true)
-        try expectRequest(report, "c8", voterBytes, "01", voterBytes, five, "0000000000000006", "00", "00000001", voterBytes, "010001")
+            wantsReply: false)
+        try expectRequest(report, "c8", voterBytes, "01", voterBytes, five, "0000000000000006", "00", "00000001", voterBytes, "0100")
         try expectRequest(ReplicaHistoriesCall(sender: voter, groups: [RaftGroupID(5)]), "c9", voterBytes, "00000001", five)
         let history = ReplicaHistory(
             group: RaftGroupID(5), member: voter, term: Term(5), last: LogPosition(index: LogIndex(5), term: Term(5)), voters: [voter],
