@@ -121,13 +121,13 @@ package final class Node: Sendable {
         if let image = metadataCheckpoint?.image { gateway.metadata.publish(image) }
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         var refusal: StartError?
-        let hasCheckpoint = metadataCheckpoint != nil
+        let (hasCheckpoint, restoredAt) = (metadataCheckpoint != nil, restoredAt)
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
                 mutant: configuration.mutant, clock: environment.clock, client: client
             ) { end in
-                do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint) } catch { refusal = error }
+                do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint, restoredAt: restoredAt) } catch { refusal = error }
                 return refusal == nil
             }
             journal = opened.journal

@@ -258,6 +258,25 @@ def test_a_backup_from_before_the_cluster_grew_needs_a_recovery(new_cluster: New
     expect(cluster, values + write(cluster, "late"))
 
 
+def test_nodes_that_are_restored_from_snapshots_of_different_ages_continue_from_the_newest(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    snapshots = []
+    for node in cluster.nodes:
+        values += write(cluster, f"before-{node.port}")
+        time.sleep(2.5)  # until the witnesses are saved
+        snapshots.append(snapshot(cluster, node))
+    cluster.end()
+    for node, old in zip(cluster.nodes, snapshots, strict=True):
+        mount(node, old)
+        node.martlet("cluster", "recover", "--execute", "--restored", str(data(node)))
+    for node in cluster.nodes[:2]:
+        node.launch()
+    assert cluster.nodes[0].says("which may have the only copy")
+    cluster.nodes[2].launch()
+    until_healthy(cluster)
+    expect(cluster, values)
+
+
 def test_old_disks_cannot_undo_a_recovery(new_cluster: NewCluster) -> None:
     cluster, values = filled(new_cluster)
     survivor, *others = cluster.nodes

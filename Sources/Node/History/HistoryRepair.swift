@@ -106,7 +106,7 @@ final class HistoryRepair: CoreService {
             if namesAbsent, case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
             if quarantine.verdict(of: group) == .needsRecovery { needsRecovery = true }
         }
-        let cause = history.loss == .suspected ? "may have lost its last write" : "has lost data that it acknowledged"
+        let cause = history.loss == .suspected ? "may have lost its last writes" : "has lost data that it acknowledged"
         let names = awaited.sorted().map(\.description).joined(separator: ", ")
         let remedy =
             if !awaited.isEmpty {

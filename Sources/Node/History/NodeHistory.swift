@@ -54,7 +54,7 @@ package final class NodeHistory: Sendable {
 
     /// Judges the journal's end at startup. A proven loss is saved before the journal removes its evidence. Otherwise the caller saves the
     /// ledger when the journal is open, because only then is its last flush durable.
-    func review(_ end: JournalEnd, hasCheckpoint: Bool) throws(StartError) {
+    func review(_ end: JournalEnd, hasCheckpoint: Bool, restoredAt: WallTime?) throws(StartError) {
         var evidence = isRecovering && isAlone ? "the recovery from an earlier loss has not finished" : nil
         if end.lastFlush < max(ledger.current.starts.last?.flush ?? 0, hasCheckpoint ? 1 : 0) {
             evidence = "the journal is missing, or older than the other files"
@@ -65,9 +65,13 @@ package final class NodeHistory: Sendable {
             noteLoss(evidence, flush: end.lastFlush)
             do throws(DiskError) { return try ledger.save() } catch { throw .disk(error) }
         }
-        let start = JournalWitness(voter: own, run: runOfNow, flush: end.lastFlush)
+        let restored = UInt64(clamping: restoredAt?.milliseconds ?? 0)
+        let start = JournalWitness(voter: own, run: max(runOfNow, restored), flush: end.lastFlush)
         if let ledgerDamage, !isAlone {
             environment.log(.warning, "\(ledgerDamage): this node compares its replicas with the other nodes before it votes")
+            ledger.update { $0.begin(start, after: .suspected) }
+        } else if hasPeers, ledger.current.isWitnessed, restored > ledger.current.starts.last?.run ?? 0 {
+            // The operator has accepted the rollback. The nodes' snapshots differ in age, so each Raft group continues from the newest.
             ledger.update { $0.begin(start, after: .suspected) }
         } else {
             ledger.update { $0.begin(start) }
