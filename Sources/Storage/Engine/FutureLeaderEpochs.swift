@@ -35,7 +35,7 @@ package final class FutureLeaderEpochs {
     /// Has no effect unless this replica leads in a lower epoch, and the claimed one can have existed.
     package func raise(above epoch: Int32, in partition: Partition) {
         let state = partition.state
-        let floor = Term(exceedingThoseBefore: state.environment.clock.wallTime)
+        let floor = Term(afterLossAt: state.environment.clock.wallTime)
         guard state.mayBeRolledBack, let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else { return }
         // A leader that was replaced without noticing must not depose its successor.
         state.replica.confirmLeadership { isConfirmed in
@@ -50,9 +50,4 @@ package final class FutureLeaderEpochs {
     }
 
     func forget(_ group: RaftGroupID) { claims[group] = nil }
-}
-
-extension Term {
-    /// Minutes since the Unix epoch. Raft groups elect less than once a minute on average, so this exceeds the terms that a lost disk had.
-    package init(exceedingThoseBefore time: WallTime) { self.init(UInt64(max(0, time.milliseconds / 60_000))) }
 }

@@ -109,7 +109,7 @@ package final class Partition {
     ///   - restoredAt: when the data directory was last restored from a backup.
     package func noteOrigin(isFromDisk: Bool, restoredAt: WallTime?) {
         state.mayBeRolledBack = isFromDisk
-        state.lostTermMax = restoredAt.map(Term.init(exceedingThoseBefore:)) ?? .zero
+        state.lostTermMax = restoredAt.map(Term.init(afterLossAt:)) ?? .zero
     }
 
     /// Limits how many bytes of the newest records the partition keeps in memory.
