@@ -50,6 +50,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} has found damaged data on its disk."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletLostHistory
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"lost_history|second_cluster"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} reports {{ $labels.kind }}: acknowledged data may be missing."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletSlowDisk
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="slow_disk"}) > 0
         for: 2m
@@ -183,7 +191,7 @@ groups:
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
-            kind!~"writes_stalled|replica_stalled|transaction_stalled|out_of_files",
+            kind!~"writes_stalled|replica_stalled|transaction_stalled|out_of_files|lost_history|second_cluster",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",

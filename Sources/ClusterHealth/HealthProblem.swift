@@ -90,7 +90,7 @@ package struct HealthProblem: Sendable, Equatable {
         /// Whether the node's disk is full, slow, stalled or damaged. The cluster cannot rely on such a node while another is stopped.
         package var isDiskProblem: Bool {
             self == Kind.diskFull
-                || [NodeProblem.Kind.slowDisk, .damagedData, .outOfFiles, .replicaStalled].contains { $0.rawValue == name }
+                || [NodeProblem.Kind.slowDisk, .damagedData, .lostHistory, .outOfFiles, .replicaStalled].contains { $0.rawValue == name }
         }
 
         /// Whether the node leaves the archive alone, because it is not its cluster's.

@@ -127,7 +127,9 @@ package final class Node: Sendable {
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
                 mutant: configuration.mutant, clock: environment.clock, client: client
             ) { end in
-                do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint, restoredAt: restoredAt) } catch { refusal = error }
+                do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint, restoredAt: restoredAt) } catch {
+                    refusal = error
+                }
                 return refusal == nil
             }
             journal = opened.journal

@@ -30,7 +30,7 @@ struct DurableMark: Sendable {
                 try file.write(at: 0, [bytes])
             }
         } catch {
-            guard error.kind == .noSpace || error.kind == .tooManyFiles else { throw error }
+            guard error.isShortage else { throw error }
         }
     }
 

@@ -1,5 +1,5 @@
 package import Environment
-package import Raft
+import Raft
 import Replication
 
 /// Raises a partition's leader epoch when clients insist on one that it has never had. There is one instance per core.
