@@ -46,7 +46,7 @@ final class PartitionLeadership {
     let epoch: Int32
     /// When this node took over from another leader; nil if it is the partition's first leader.
     private let tookOver: Instant?
-    /// When Raft last rejected a batch that the producer will retry, because of a leadership transfer or a limit.
+    /// When a batch that the producer may retry was last rejected: for a leadership transfer, a limit or an unverified transaction.
     var refusedAt: Instant?
     /// The offset of the next record to be proposed.
     var nextOffset: Int64

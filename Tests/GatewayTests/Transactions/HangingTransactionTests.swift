@@ -212,6 +212,24 @@ import Testing
         #expect(try committed(on: 1) == ["debit=1"])
     }
 
+    @Test func aBatchBehindOneThatANewLeaderCouldNotVerifyIsRetried() throws {
+        try begin()
+        try restart()
+        let unverified = AppendBatch(
+            bytes: ByteBuffer(), recordCount: 1, maxTimestamp: 0, producerID: producer.id, producerEpoch: producer.epoch, baseSequence: 1,
+            isTransactional: true)
+        var failure: StorageError?
+        engine(on: 1)?.append(unverified, to: group) { outcome in
+            if case .failure(let error) = outcome { failure = error }
+        }
+        #expect(failure == StorageError.transactionUnknown)
+        #expect(try write(sequence: 2) == ErrorCode.notEnoughReplicas)
+        #expect(try write(sequence: 1) == ErrorCode.none)
+        #expect(try write(sequence: 2) == ErrorCode.none)
+        #expect(try commit() == .none)
+        try cluster.run(until: "the marker is written") { try committed(on: 1).count == 3 }
+    }
+
     @Test func aRestoreFencesTheProducersFromBeforeItAndNoLaterOnes() throws {
         try begin()
         let old = producer.id

@@ -111,7 +111,11 @@ package final class PartitionProducers {
     private func validateContinuation(by batch: AppendBatch, _ known: ProducerState, _ leadership: PartitionLeadership) throws(StorageError)
     {
         guard known.transactionNumber > 0, known.newestOffset < leadership.inheritedEnd else { return }
-        guard let transaction = batch.transaction else { throw .transactionUnknown }
+        guard let transaction = batch.transaction else {
+            // If the coordinator is unavailable, the producer retries this batch. Those that it has sent after it are then no gap.
+            leadership.refusedAt = partition.environment.clock.now
+            throw .transactionUnknown
+        }
         if transaction < known.transactionNumber { throw .invalidTransactionState }
         if transaction > known.transactionNumber { throw .outcomeAwaited }
     }
