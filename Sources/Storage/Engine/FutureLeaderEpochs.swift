@@ -13,13 +13,15 @@ package final class FutureLeaderEpochs {
 
     /// A replica that has only missed an election learns of it within this time.
     private static let patience: Duration = .seconds(2)
+    /// A client that is stuck retries sooner than this.
+    private static let claimAgeMax: Duration = .seconds(60)
 
     /// Examines the current leader epoch in a client's request.
     func note(_ epoch: Int32?, in partition: Partition) {
         let state = partition.state
         guard let epoch, epoch > state.leadership?.epoch ?? state.replica.term.leaderEpoch, let leader = state.leader else { return }
         let (term, now) = (state.replica.term, state.environment.clock.now)
-        guard let claim = claims[state.group], claim.term == term else {
+        guard let claim = claims[state.group], claim.term == term, now - claim.since < Self.claimAgeMax else {
             claims[state.group] = (term, now)
             return
         }

@@ -52,6 +52,14 @@ import Testing
         try write("b", "2")
     }
 
+    @Test func twoRequestsFarApartCauseNoElection() throws {
+        try restart()
+        try fetch(withEpoch: 50, seconds: 1)
+        try cluster.advance(by: .seconds(60))
+        try fetch(withEpoch: 50, seconds: 1)
+        #expect(epoch >= 0 && epoch < 50)
+    }
+
     @Test func aClientCanNeitherUseUpTheEpochsNorRepeatTheElection() throws {
         try fetch(withEpoch: 50)
         #expect(epoch == 0, "a partition that is younger than its nodes was not restored")
