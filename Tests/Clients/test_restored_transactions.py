@@ -254,6 +254,20 @@ def undone_by_snapshot(node: Node, *, declared: bool) -> Iterator[None]:
     node.start()
 
 
+def test_all_restored_directories_are_checked_and_then_marked(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    assert node.stop() == 0
+    data, copy = node.directory / "data", node.directory / "copy"
+    command = ("cluster", "recover", "--restored", str(data), "--restored", str(copy))
+    assert "not a node's data directory" in node.martlet(*command, "--execute", status=1)
+    shutil.copytree(data, copy)
+    assert "add --execute" in node.martlet(*command, status=1)
+    assert not (data / "restored").exists()
+    node.martlet(*command, "--execute")
+    assert all((directory / "restored").exists() for directory in (data, copy))
+    node.start()
+
+
 def test_a_transaction_that_spans_the_restore_of_a_single_node_cannot_commit(new_node: Callable[..., Node]) -> None:
     node = new_node()
     names = new_names_on(node, [1])

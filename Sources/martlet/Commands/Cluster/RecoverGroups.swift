@@ -32,8 +32,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Only TOPIC or TOPIC:PARTITION,...; may be repeated.", valueName: "topic")) var topic: [TopicSelection] = []
 
-    @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup.", valueName: "directory"))
-    var restored: String?
+    @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup; may be repeated.", valueName: "directory"))
+    var restored: [String] = []
 
     @Flag(help: "Apply the changes.") var execute = false
 
@@ -53,11 +53,11 @@ struct RecoverGroups: AsyncParsableCommand {
     private static let coordinators = [transactions, "__consumer_offsets"]
 
     func validate() throws {
-        if restored != nil, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
+        if !restored.isEmpty, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
     }
 
     func run() async throws {
-        if let restored { return try markRestored(restored) }
+        if !restored.isEmpty { return try markRestored(restored) }
         let options = try await cluster.settledClient()
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
@@ -98,13 +98,13 @@ struct RecoverGroups: AsyncParsableCommand {
         if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
     }
 
-    private func markRestored(_ path: String) throws {
-        let directory = try RestoredDirectory(path)
-        guard execute else { throw CommandRefusal("nothing was changed: --execute marks \(path) as restored") }
-        try directory.writeNotice()
+    private func markRestored(_ paths: [String]) throws {
+        let directories = try paths.map { try RestoredDirectory($0) }
+        guard execute else { throw CommandRefusal("add --execute to mark \(paths.joined(separator: " and ")) as restored") }
+        for directory in directories { try directory.writeNotice() }
         switch output {
-        case .json: try Console.json([Place(name: path, isRecovered: true)])
-        case .table: Console.line("\(path): marked as restored")
+        case .json: try Console.json(paths.map { Place(name: $0, isRecovered: true) })
+        case .table: for path in paths { Console.line("\(path): marked as restored") }
         }
         Console.note("when all data directories are marked, start the nodes, and then restart all transactional producers")
     }
