@@ -1,10 +1,11 @@
 public import Environment
+import Raft
 import Synchronization
 
 /// Limits the rate of the records that the replicas of one core fetch and serve in snapshots. Confined to its core.
 ///
-/// The node's own limit applies to all that it fetches. Kafka's replication throttle (KIP-73) applies to the listed replicas. As in Kafka,
-/// a replica that is in sync is never throttled.
+/// The node's own limit applies to all that it fetches. Kafka's replication throttle (KIP-73) applies to the listed replicas until they
+/// vote. Kafka also throttles an old replica that is out of sync, but it can commit without that one. Here the majority may need it.
 public final class CatchUpThrottle {
     /// One direction of Kafka's throttle.
     public struct Quota: Sendable {
@@ -40,22 +41,39 @@ public final class CatchUpThrottle {
 
     // MARK: - Fetching
 
-    /// - Returns: when to check again; nil if the group may request records now.
-    func nextRequest(of group: RaftGroupID, at now: Instant) -> Instant? {
-        if let follower, follower.groups.contains(group), let due = follower.debt.nextCheck(rate: follower.rate, at: now) { return due }
+    /// Whether this node or the source may throttle the replica's fetch.
+    func applies(to replica: Replica) -> Bool {
+        guard throttledGroups.contains(replica.group) else { return false }
+        // A new replica knows only the group's first voters, and may have been one of them.
+        return replica.last == .zero || !replica.configuration.isVoter(replica.core.voter)
+    }
+
+    private func followerQuota(of replica: Replica) -> Quota? {
+        guard let follower, follower.groups.contains(replica.group), applies(to: replica) else { return nil }
+        return follower
+    }
+
+    /// - Returns: when to check again; nil if the replica may request records now.
+    func nextRequest(of replica: Replica, at now: Instant) -> Instant? {
+        if let quota = followerQuota(of: replica), let due = quota.debt.nextCheck(rate: quota.rate, at: now) { return due }
         return debt.nextCheck(rate: coreRate, at: now)
     }
 
-    func noteFetched(_ bytes: Int, of group: RaftGroupID, at now: Instant) {
+    func noteFetched(_ bytes: Int, of replica: Replica, at now: Instant) {
         debt.add(bytes, rate: coreRate, at: now)
-        if let follower, follower.groups.contains(group) { follower.debt.add(bytes, rate: follower.rate, at: now) }
+        if let quota = followerQuota(of: replica) { quota.debt.add(bytes, rate: quota.rate, at: now) }
     }
 
     // MARK: - Serving
 
+    private func leaderQuota(for request: SnapshotMessage, of replica: Replica?) -> Quota? {
+        guard let leader, let replica, leader.groups.contains(request.group) else { return nil }
+        return replica.configuration.isVoter(request.from) ? nil : leader
+    }
+
     /// - Returns: the bytes to respond with; nil if the request is held until ``takeReleased(at:)`` returns it.
-    func admit(_ request: SnapshotMessage, at now: Instant) -> Int? {
-        guard let leader, leader.groups.contains(request.group) else { return limits.pieceBytesMax }
+    func admit(_ request: SnapshotMessage, of replica: Replica, at now: Instant) -> Int? {
+        guard let leader = leaderQuota(for: request, of: replica) else { return limits.pieceBytesMax }
         guard let due = leader.debt.nextCheck(rate: leader.rate, at: now) else {
             // Small pieces keep the waits shorter than the timeout of a request.
             return min(limits.pieceBytesMax, max(1, Int(leader.rate / 10)))
@@ -66,8 +84,9 @@ public final class CatchUpThrottle {
         return nil
     }
 
-    func noteServed(_ bytes: Int, of group: RaftGroupID, at now: Instant) {
-        if let leader, leader.groups.contains(group) { leader.debt.add(bytes, rate: leader.rate, at: now) }
+    func noteServed(_ bytes: Int, for request: SnapshotMessage, by core: ReplicationCore) {
+        guard let leader = leaderQuota(for: request, of: core.replicas[request.group]) else { return }
+        leader.debt.add(bytes, rate: leader.rate, at: core.environment.clock.now)
     }
 
     /// The held requests that may be served now, except those whose senders have stopped waiting.

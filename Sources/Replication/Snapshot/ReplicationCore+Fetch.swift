@@ -147,7 +147,7 @@ extension ReplicationCore {
             return
         }
         guard takesPlace(replica) else { return }
-        if case .records = fetch.phase, let due = throttle.nextRequest(of: replica.group, at: now) {
+        if case .records = fetch.phase, let due = throttle.nextRequest(of: replica, at: now) {
             replica.fetch?.due = due
             return
         }
@@ -159,8 +159,8 @@ extension ReplicationCore {
 
     private func takesPlace(_ replica: Replica) -> Bool {
         if replica.fetch?.isActive == true { return true }
-        let isThrottled = throttle.throttledGroups.contains(replica.group)
-        let active = fetching.values.count { $0.fetch?.isActive == true && throttle.throttledGroups.contains($0.group) == isThrottled }
+        let isThrottled = throttle.applies(to: replica)
+        let active = fetching.values.count { $0.fetch?.isActive == true && throttle.applies(to: $0) == isThrottled }
         guard active < max(1, limits.snapshots.fetchesMax) else { return false }
         replica.fetch?.isActive = true
         return true
@@ -250,7 +250,7 @@ extension ReplicationCore {
         replica.fetch?.attempts = 0
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
-        throttle.noteFetched(bytes.readableBytes, of: replica.group, at: now)
+        throttle.noteFetched(bytes.readableBytes, of: replica, at: now)
         proceed(replica, at: now)
     }
 

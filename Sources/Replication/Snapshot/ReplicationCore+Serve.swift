@@ -29,7 +29,7 @@ extension ReplicationCore {
         case .head(_, _, _, let bytes), .records(_, let bytes): tally.snapshotBytesSent &+= UInt64(bytes.readableBytes)
         case .gone, .behind: break
         }
-        if case .records(_, let bytes) = answer { throttle.noteServed(bytes.readableBytes, of: request.group, at: environment.clock.now) }
+        if case .records(_, let bytes) = answer { throttle.noteServed(bytes.readableBytes, for: request, by: self) }
         say(.answer(answer), number: request.number, of: request.group, to: request.from)
     }
 
@@ -43,7 +43,7 @@ extension ReplicationCore {
     }
 
     private func serveRecords(_ from: Int64, _ upTo: Int64, of replica: Replica, to request: SnapshotMessage) {
-        guard from >= 0, from < upTo, let bytesMax = throttle.admit(request, at: environment.clock.now) else { return }
+        guard from >= 0, from < upTo, let bytesMax = throttle.admit(request, of: replica, at: environment.clock.now) else { return }
         switch replica.machine.snapshotRecords(from..<upTo, bytesMax: bytesMax) {
         case .bytes(let bytes): reply(.records(from: from, bytes: bytes), to: request)
         case .gone: reply(.gone, to: request)

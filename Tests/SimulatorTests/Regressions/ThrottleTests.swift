@@ -43,6 +43,26 @@ import Testing
         #expect(try secondsUntilCopied(cluster) <= 1)
     }
 
+    /// Node 3 has missed records, and nothing commits without it once node 2 is down.
+    @Test(arguments: rates.prefix(2))
+    func aVoterIsNotThrottled(rate: String) throws {
+        let cluster = try ScriptedCluster(nodes: 3, mutant: nil) {
+            ($0.limits.raft.appliedEntriesKept, $0.limits.snapshots.pieceBytesMax) = (0, 2000)
+        }
+        let lists = ["leader.replication.throttled.replicas": "*", "follower.replication.throttled.replicas": "*"]
+        try cluster.createPartition(on: [1, 2, 3], configs: lists)
+        try set(rate, "0", cluster)
+        try cluster.run(for: .seconds(1))
+        cluster.kill(3)
+        try cluster.run(for: .seconds(3))
+        for _ in 0..<100 { _ = try cluster.append(.record(bytes: 930), on: 1).get() }
+        cluster.kill(2)
+        cluster.start(3)
+        try cluster.run(until: "node 3 fetches a snapshot") { cluster.core(3)?.replication.snapshotProgress(of: cluster.partition) != nil }
+        try cluster.run(until: "node 3 has the records") { cluster.replica(on: 3)?.highWatermark == 100 && cluster.leader(among: [1]) == 1 }
+        #expect(try cluster.append(.record(), on: 1).get() == 100)
+    }
+
     @Test(arguments: rates.prefix(2))
     func onlyTheListedReplicasAreThrottled(rate: String) throws {
         #expect(try secondsUntilCopied(beginMove(rate, "0", leaders: "0:2,1:1", followers: "0:1")) <= 1)
