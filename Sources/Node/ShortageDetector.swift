@@ -8,6 +8,8 @@ struct ShortageDetector {
     /// How long a node must be able to write before it leads again.
     private static let recovery: Duration = .seconds(3)
     private static let reportKept: Duration = .seconds(3)
+    /// An offline peer may have been removed for good, and every Raft group does extra work while any node counts as sick.
+    private static let offlineKept: Duration = .seconds(60)
     /// For how long a node reports that it has recovered. A single report could be lost.
     private static let reportRepeated: Duration = .milliseconds(500)
 
@@ -15,17 +17,25 @@ struct ShortageDetector {
     /// Since when the observations contradict `canWrite`.
     private var changedSince: Instant?
     private var reportsUntil = Instant.origin
-    /// When each peer last reported that it cannot write.
-    private var peers: [NodeID: Instant] = [:]
+    /// When each peer last reported that it cannot write, and when it must repeat that.
+    private var peers: [NodeID: (heardAt: Instant, due: Instant)] = [:]
 
     func unwritable(own: NodeID) -> Set<NodeID> { Set(peers.keys).union(canWrite ? [] : [own]) }
 
-    mutating func hear(_ report: FitnessReport, from node: NodeID, at now: Instant) { peers[node] = report.canWrite ? nil : now }
+    mutating func hear(_ report: FitnessReport, from node: NodeID, at now: Instant) {
+        peers[node] = report.canWrite ? nil : (heardAt: now, due: now + Self.reportKept)
+    }
 
     /// - Returns: a report to send to all peers.
     mutating func observe(isShort: Bool, living: [NodeID], at now: Instant) -> FitnessReport? {
-        // A peer that is offline cannot repeat its report. It keeps its state until it is back.
-        for (node, heardAt) in peers { peers[node] = !living.contains(node) ? now : now - heardAt < Self.reportKept ? heardAt : nil }
+        // A peer that is offline cannot repeat its report. It keeps its state across a restart.
+        for (node, peer) in peers {
+            if !living.contains(node), now - peer.heardAt < Self.offlineKept {
+                peers[node] = (heardAt: peer.heardAt, due: now + Self.reportKept)
+            } else if now >= peer.due {
+                peers[node] = nil
+            }
+        }
         changedSince = isShort == canWrite ? changedSince ?? now : nil
         if let since = changedSince, now - since >= (canWrite ? Self.patience : Self.recovery) {
             (canWrite, changedSince) = (!isShort, nil)

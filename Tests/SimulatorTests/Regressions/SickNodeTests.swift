@@ -1,13 +1,13 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import Replication
 import Storage
 import Testing
 import TransactionCoordinator
 
 @testable import Gateway
 @testable import Node
+@testable import Replication
 @testable import Simulator
 
 /// Nodes that run out of space, inodes or descriptors, and work that makes no progress.
@@ -76,6 +76,19 @@ import TransactionCoordinator
         try drain(3)
         try cluster.run(for: .seconds(7))
         #expect(cluster.ledGroups(on: 1).isEmpty && cluster.leader(among: [3]) == 3, "a drained node is fitter than a full one")
+    }
+
+    @Test func aFullNodeThatNeverReturnsIsForgotten() throws {
+        let cluster = try cluster()
+        begin(.space, on: 1, cluster)
+        _ = try cluster.beginAppend(.record(sequence: 1), on: 1)
+        try cluster.run(for: .seconds(1))
+        cluster.kill(1)
+        for expected in [1, 0] {
+            try cluster.run(for: .seconds(35))
+            let sickNodes = cluster.core(2)?.replication.ranking.sick.count
+            #expect(sickNodes == expected)
+        }
     }
 
     @Test func deletingRecordsFreesTheDiskOfAFullFollower() throws {
