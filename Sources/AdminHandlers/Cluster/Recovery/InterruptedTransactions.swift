@@ -9,7 +9,7 @@ struct InterruptedTransactions {
     let runtime: CoreRuntime
     let shared: GatewayShared
     /// Called when no further request is sent, so that the transactions which begin afterwards are left alone.
-    let done: () -> Void
+    let done: (_ areAborted: Bool) -> Void
 
     private static let retry: Duration = .milliseconds(250)
     private static let timeout: Duration = .seconds(2)
@@ -18,9 +18,9 @@ struct InterruptedTransactions {
 
     /// - Parameter recovered: the Raft groups of the election.
     func abort(in recovered: [RaftGroupID], _ image: MetadataImage) {
-        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return done() }
+        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return done(true) }
         let participants = recovered.filter { $0 != .metadata && !shards.contains($0) }
-        guard !participants.isEmpty else { return done() }
+        guard !participants.isEmpty else { return done(true) }
         ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience)
     }
 
@@ -39,13 +39,13 @@ struct InterruptedTransactions {
     }
 
     private func askAgain(_ shards: [RaftGroupID], about participants: [RaftGroupID], until deadline: Instant) {
-        guard !shards.isEmpty else { return done() }
+        guard !shards.isEmpty else { return done(true) }
         guard runtime.now < deadline else {
             runtime.environment.log(
                 .warning,
                 "\(shards.count) transaction coordinator shards did not respond after an unclean election, so their open transactions may "
                     + "commit without the lost records: restart the transactional producers")
-            return done()
+            return done(false)
         }
         _ = runtime.setTimer(at: runtime.now + Self.retry) { ask(shards[...], about: participants, failed: [], until: deadline) }
     }

@@ -46,6 +46,8 @@ final class UncleanElection {
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
     private var isDecided = false
+    /// Whether a transaction coordinator has not confirmed that it aborted the interrupted transactions.
+    private var mayCommitInPart = false
     /// The groups that have lost their majority, but whose replicas have not noticed that yet.
     private var stillLed: Set<RaftGroupID> = []
     /// Cancel the requests to other nodes.
@@ -138,7 +140,10 @@ final class UncleanElection {
         }
         let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
         let started = Set(orphans.compactMap(\.group))
-        InterruptedTransactions(runtime: runtime, shared: shared) { [self] in finish(waits, before: started) }.abort(in: recovered, image)
+        InterruptedTransactions(runtime: runtime, shared: shared) { [self] areAborted in
+            mayCommitInPart = !areAborted
+            finish(waits, before: started)
+        }.abort(in: recovered, image)
     }
 
     private func startAgainLater() {
@@ -176,6 +181,7 @@ final class UncleanElection {
                 .eligibleLeadersNotAvailable,
                 "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost")
         }
-        return made(shared.leaders.leader(of: group) == nil ? .eligibleLeadersNotAvailable : .none)
+        guard shared.leaders.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
+        return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }
 }

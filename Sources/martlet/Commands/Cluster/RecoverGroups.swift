@@ -42,7 +42,7 @@ struct RecoverGroups: AsyncParsableCommand {
     struct Place: Encodable, Equatable {
         var name: String
         var isRecovered: Bool
-        /// Why it was not recovered.
+        /// Why it was not recovered, or what is left to do.
         var problem: String?
     }
 
@@ -82,7 +82,7 @@ struct RecoverGroups: AsyncParsableCommand {
         case .json: try Console.json(places)
         case .table:
             if places.isEmpty { Console.line("everything has a leader") }
-            for place in places { Console.line("\(place.name): \(place.isRecovered ? "recovered" : place.problem ?? "has no leader")") }
+            for place in places { Console.line("\(place.name): \(place.problem ?? (place.isRecovered ? "recovered" : "has no leader"))") }
             if !places.isEmpty, !execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
@@ -95,7 +95,7 @@ struct RecoverGroups: AsyncParsableCommand {
         } else if !places.isEmpty {
             Console.note("stop all transactional producers before you recover: their open transactions may have lost records")
         }
-        if places.contains(where: { !$0.isRecovered }) { throw ExitCode(1) }
+        if places.contains(where: { !$0.isRecovered || $0.problem != nil }) { throw ExitCode(1) }
     }
 
     private func markRestored(_ paths: [String]) throws {
@@ -147,7 +147,7 @@ struct RecoverGroups: AsyncParsableCommand {
         results.filter { $0.error != .electionNotNeeded }.map { result in
             Place(
                 name: "\(result.place)", isRecovered: result.error.isNone,
-                problem: result.error.isNone ? nil : result.message ?? result.error.message)
+                problem: result.message?.isEmpty == false ? result.message : result.error.isNone ? nil : result.error.message)
         }
     }
 }
