@@ -26,7 +26,7 @@ NewNode = Callable[..., Node]
 BEATING = {**CONFIG, "limits.archive.heartbeat-interval-ms": "500"}
 
 
-def archive(node: Node, *words: str, status: int = 0) -> str:
+def archive(node: Node, *words: str, status: int | None = 0) -> str:
     return node.martlet("archive", *words, "--config", str(node.config), status=status, **s3.VARIABLES)
 
 
@@ -87,6 +87,23 @@ def test_a_running_owner_keeps_its_archive_or_gets_it_back(new_node: NewNode, st
     write(successor, "t", [b"e"])
     flush(successor)
     assert values(successor, "t") == [b"a", b"b", b"c", b"d", b"e"] and committed(successor, "readers", "t") == 1
+
+
+def test_a_late_reclaim_leaves_the_archive_to_its_owner(new_node: NewNode, store: FaultyStore) -> None:
+    former = start_owner(new_node, store, CONFIG)
+    inherited = objects(store.endpoint, "topics/")
+    manifests = objects(store.endpoint, "manifest/topics/")
+    restore(archiving_node(new_node, store.endpoint, CONFIG))
+    bucket = s3.client(store.endpoint)
+    for name in manifests:
+        bucket.delete_object(Bucket="records", Key=name)
+    assert "its manifest of t-0 is gone" in archive(former, "reclaim", "--take-over", status=1)
+    for name in inherited:
+        bucket.delete_object(Bucket="records", Key=name)
+    assert "t-0: offsets 0 to 2 are missing" in archive(former, "reclaim", "--take-over", status=1)
+    assert len(objects(store.endpoint, "manifest/owners/")) == 2
+    archive(former, "reclaim", "--take-over", "--accept-loss", status=None)
+    assert len(objects(store.endpoint, "manifest/owners/")) == 3
 
 
 def test_an_emptied_prefix_is_reclaimed_only_with_consent(new_node: NewNode, store: FaultyStore) -> None:

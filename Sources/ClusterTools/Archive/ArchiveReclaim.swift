@@ -22,11 +22,13 @@ package struct ArchiveReclaim {
 
     /// - Parameters:
     ///   - takesOver: go on although the owner is running.
-    ///   - acceptsLoss: go on although the prefix is empty.
+    ///   - acceptsLoss: go on although the prefix is empty, or objects of this cluster are gone.
     package func run(takesOver: Bool, acceptsLoss: Bool) async throws {
         try await target.requirePlace(store.address)
         if let owner = try ArchiveOwner.read(in: store) {
-            if owner.clusterID != target.clusterID || target.isOutdated { try await take(from: owner, evenIfRunning: takesOver) }
+            if owner.clusterID != target.clusterID || target.isOutdated {
+                try await take(from: owner, evenIfRunning: takesOver, acceptsLoss: acceptsLoss)
+            }
         } else {
             guard acceptsLoss else {
                 throw ArchiveProblem(
@@ -41,7 +43,7 @@ package struct ArchiveReclaim {
         report("cluster \(target.clusterID) owns the archive, which is up to date")
     }
 
-    private func take(from owner: ArchiveOwner, evenIfRunning: Bool) async throws {
+    private func take(from owner: ArchiveOwner, evenIfRunning: Bool, acceptsLoss: Bool) async throws {
         guard owner.archiveID == target.archiveID || target.archiveID.isEmpty && owner.clusterID == target.clusterID else {
             throw ArchiveProblem("this cluster has never owned that archive: check --bootstrap, or run `martlet archive restore`")
         }
@@ -49,11 +51,35 @@ package struct ArchiveReclaim {
             throw ArchiveProblem(
                 "this needs feature level \(FeatureLevel.restoreInProgress): upgrade the nodes that `martlet cluster status` names")
         }
+        if !acceptsLoss, owner.clusterID != target.clusterID, let loss = try firstLoss(before: owner) {
+            throw ArchiveProblem(
+                "nothing was changed, because the archive is no longer as this cluster left it: \(loss). Run `martlet archive restore` "
+                    + "on a new cluster to keep what it has now, or add --accept-loss")
+        }
         if !evenIfRunning { try await OwnerCheck(store: store, clock: clock, report: report).requireStopped(owner, advice: "Stop it") }
         try await beginEpoch(after: owner.epoch)
         report(
             "what the previous owner has archived is kept for limits.archive.keep-inherited-ms. To read it, run "
                 + "`martlet archive restore TOPIC --as NAME --read-only --owner-epoch \(owner.epoch)`")
+    }
+
+    /// After `keepInherited`, a later owner deletes the objects that it has merged. This cluster would then delete the merged ones too.
+    private func firstLoss(before owner: ArchiveOwner) throws -> String? {
+        var epoch: UInt32 = owner.epoch - 1
+        while epoch > 0, try ArchiveOwner.read(epoch: epoch, in: store).clusterID != target.clusterID { epoch -= 1 }
+        let inventory = try ArchiveInventory(reading: store, ownerEpoch: epoch)
+        let entries = inventory.entries.filter { $0.topic.clusterID == target.clusterID && target.topics[$0.topic.name] != nil }
+        var options = TopicRestore.Options(target: target.clusterID)
+        options.isLatest = true
+        for topic in try TopicRestore.plan(entries, of: inventory, options, in: store) {
+            let ends: [Int64] = inventory.point(for: topic.entry.topic).ends ?? []
+            for (index, part) in topic.parts.enumerated() {
+                if let gap = part.missing.first { return part.history.describe(missing: gap, of: topic.entry) }
+                guard !part.history.hasManifest, index < ends.count, ends[index] > 0 else { continue }
+                return "its manifest of \(topic.entry.topic.name.plain())-\(index) is gone, and its objects may be too"
+            }
+        }
+        return nil
     }
 
     private func beginEpoch(after epoch: UInt32, also changes: [ConfigChange] = []) async throws {

@@ -17,7 +17,7 @@ struct ReclaimArchive: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var place: ArchivePlaceOptions
     @Flag(help: "Take the archive even if its owner is running. That cluster then stops archiving.") var takeOver = false
-    @Flag(help: "If the prefix is empty, begin a new archive with the records that the nodes still have.") var acceptLoss = false
+    @Flag(help: "Go on although the prefix is empty, or records that this cluster archived are gone.") var acceptLoss = false
 
     func run() async throws {
         try await place.withStore { store in
