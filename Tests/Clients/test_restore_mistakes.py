@@ -129,6 +129,10 @@ def test_a_restore_that_cannot_succeed_changes_nothing(new_node: NewNode, store:
     lost.kill()
     node, before = archiving_node(new_node, store.endpoint, CONFIG), objects(store.endpoint)
     assert "its ACLs would be missing" in restore(node, status=1)
+    store.reader_key = "reader"
+    reader = {**s3.VARIABLES, "AWS_ACCESS_KEY_ID": store.reader_key}
+    assert "this command cannot write" in node.martlet("archive", "restore", "t", "--take-over", "--config", str(node.config), status=1, **reader)
+    until("the restore is withdrawn", lambda: not problems(node))
     store.is_read_only = True
     assert "node 1: it cannot use the archive" in restore(node, "t", status=1)
     until("no restore is pending", lambda: not problems(node))

@@ -80,6 +80,11 @@ package struct ClusterRestore {
         try await target.record(pending)
         do {
             try await target.awaitReadiness()
+            if plan.changesOwner, let obstacle = pending.obstacle(in: store) {
+                throw ArchiveProblem(
+                    "no topic was restored: this command cannot write to the archive: \(obstacle). "
+                        + "Correct its credentials, or add --read-only for a rehearsal")
+            }
             // Until now, a client could create a topic with one of the names.
             try await createTopics(of: plan, pending, validateOnly: true) { _ in }
         } catch {

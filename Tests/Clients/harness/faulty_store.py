@@ -51,6 +51,8 @@ class FaultyStore:
         """One of ERRORS, for all requests."""
         self.is_read_only = False
         """If set, writes get AccessDenied, unless they come from Amazon's library."""
+        self.reader_key: str | None = None
+        """Writes with this access key get AccessDenied."""
         self.unlisted: str | None = None
         """Listings leave out the names with this text."""
         self.conditions = "known"
@@ -90,6 +92,8 @@ class FaultyStore:
             if self.key and f"Credential={self.key}/" not in request.headers["Authorization"]:
                 fault = "ExpiredToken"
             if self.is_read_only and request.command != "GET" and "Boto" not in request.headers.get("User-Agent", ""):
+                fault = "AccessDenied"
+            if self.reader_key and request.command != "GET" and f"Credential={self.reader_key}/" in request.headers["Authorization"]:
                 fault = "AccessDenied"
             status, content = self._answer(request, sent, fault)
         if self.unlisted and "list-type" in request.path:
