@@ -20,7 +20,8 @@ struct WireBytes {
                     do throws(DiskError) {
                         buffer.writeImmutableBuffer(try region.read())
                     } catch {
-                        throw .corrupt(error.description)
+                        // The gateway returns a retriable error if it cannot open such a file again.
+                        throw region.isClosed && !error.isReadFailure ? .overloaded : .corrupt(error.description)
                     }
                 }
             }
