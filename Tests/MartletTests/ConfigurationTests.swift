@@ -158,10 +158,10 @@ struct ConfigurationTests {
     }
 
     @Test func everySettingOfMartletsOwnIsAFlag() throws {
-        #expect(try Serve.parse(["--ephemeral"]).flags == [Setting(key: "ephemeral", value: "true", source: .flag("--ephemeral"))])
-        for key in OwnKey.allCases where key != .ephemeral {
-            let flags = try Serve.parse([key.flagName, "x"]).flags
-            #expect(flags == [Setting(key: key.rawValue, value: "x", source: .flag(key.flagName))])
+        for key in OwnKey.allCases {
+            let isSwitch = [.ephemeral, .acceptDataLoss, .joinOnly].contains(key)
+            let flags = try Serve.parse(isSwitch ? [key.flagName] : [key.flagName, "x"]).flags
+            #expect(flags == [Setting(key: key.rawValue, value: isSwitch ? "true" : "x", source: .flag(key.flagName))])
         }
     }
 

@@ -105,7 +105,7 @@ package final class NodeHistory: Sendable {
 
     /// Durably records that a Raft group starts without the checkpoint on which its log builds.
     func noteLostCheckpoint(of group: RaftGroupID, in directory: String, last: LogPosition) throws(StartError) {
-        let evidence = "\(ImageCheckpoint.path(directory)) is damaged, missing or outdated"
+        let evidence = "\(ImageCheckpoint.path(directory)) is damaged, missing or older than the journal"
         if isAlone, group == .metadata { throw .group(group, "\(evidence): restore a backup, or restore from the archive") }
         guard mayLose else { throw .lostHistory(evidence, isAlone: isAlone) }
         environment.log(.error, "\(evidence): Raft group \(group) \(isAlone ? "continues without it" : "is copied from the other nodes")")

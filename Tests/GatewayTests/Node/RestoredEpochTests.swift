@@ -55,7 +55,7 @@ import Testing
     @Test func twoRequestsFarApartCauseNoElection() throws {
         try restart()
         try fetch(withEpoch: 50, seconds: 1)
-        try cluster.advance(by: .seconds(60))
+        for _ in 0..<3 { try cluster.advance(by: .seconds(20)) }
         try fetch(withEpoch: 50, seconds: 1)
         #expect(epoch >= 0 && epoch < 50)
     }

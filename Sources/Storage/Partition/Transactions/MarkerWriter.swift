@@ -82,7 +82,7 @@ struct MarkerWriter {
                 }
                 if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
                 if end.commits, end.serial > 0, known.transactionNumber > 0, known.transactionNumber != end.serial,
-                    partition.mutant != .markerWrittenTwice
+                    partition.mutant != .markerWrittenTwice, partition.mutant != .markerEndsNextTransaction
                 {
                     guard known.transactionNumber < end.serial else { return respondWithoutMarker(done) }
                     // An unclean election has lost the marker of the open transaction, and all records of the one that commits.
