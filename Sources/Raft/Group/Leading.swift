@@ -31,7 +31,7 @@ struct Leading: Sendable {
 
     /// Counts a tick, and returns whether a heartbeat is due.
     /// - Parameter spares: wait longer while no message can have been lost. A heartbeat then only has to prevent an election.
-    mutating func tickHeartbeat(_ limits: RaftLimits, last: LogIndex, spares: Bool) -> Bool {
+    mutating func tickHeartbeat(_ limits: MemberLimits, last: LogIndex, spares: Bool) -> Bool {
         heartbeatElapsed += 1
         guard heartbeatElapsed >= limits.heartbeatTicks else { return false }
         guard spares, heartbeatElapsed < limits.electionTicks / 3, reads.isEmpty else { return true }

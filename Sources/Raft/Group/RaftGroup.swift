@@ -11,7 +11,7 @@ public import Environment
 /// durable entries are applied.
 public struct RaftGroup: Sendable {
     public let id: VoterID
-    let limits: RaftLimits
+    let limits: MemberLimits
     let mutant: Mutant?
     var random: SeededRandom
 
@@ -79,7 +79,7 @@ public struct RaftGroup: Sendable {
     /// - Parameter mutant: a deliberate bug that the tests' checkers must catch. Nil outside tests.
     public init(id: VoterID, recovered: Recovered, limits: RaftLimits, random: SeededRandom, mutant: Mutant? = nil) throws(RecoveryError) {
         self.id = id
-        self.limits = limits
+        self.limits = MemberLimits(limits)
         self.mutant = mutant
         self.random = random
         term = recovered.hardState.term
