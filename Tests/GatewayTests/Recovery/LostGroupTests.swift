@@ -63,6 +63,13 @@ import Testing
         #expect(Self.verdict(reports, places: [1, 2, 3, 4, 5]) == .refound(on: NodeID(2), after: Term(100)))
     }
 
+    @Test(arguments: [(UInt64(5), Int32(3)), (6, 4)])
+    func aLearnerIsTakenOnlyIfItIsAheadOfTheRemainingVoter(last: UInt64, chosen: Int32) {
+        let emptied: [MemberReport] = [1, 2].map { Self.report(Self.new($0), last: 0, term: 0) }
+        let reports = emptied + [Self.report(Self.old[2]), Self.report(VoterID(node: NodeID(4), directory: 1), last: last)]
+        #expect(Self.verdict(reports) == .refound(on: NodeID(chosen), after: Term(100)))
+    }
+
     @Test func aLearnerIsTakenWhenEveryVoterIsEmpty() {
         let emptied: [MemberReport] = [1, 2, 3].map { Self.report(Self.new($0), last: 0, term: 0) }
         let reports = emptied + [Self.report(VoterID(node: NodeID(4), directory: 1))]

@@ -38,6 +38,9 @@ struct LostGroup {
     /// Whether a replica that has lost data is about to learn whether it can repair itself.
     var isUndecided: Bool { reports.contains(where: \.isQuarantined) && !reports.contains(where: \.isLed) }
 
+    /// Whether a running voter is about to open its replica, for example because it has only just received the metadata.
+    var awaitsOpening: Bool { reports.mostComplete?.voters.contains { present.contains($0.node) && isOpening($0) } ?? false }
+
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
         // The most complete log also has the newest list of voters.
@@ -49,7 +52,9 @@ struct LostGroup {
         }
         // An absent voter may have more entries than those that responded.
         guard away.isEmpty else { return .waits(for: away) }
-        return .refound(on: best.member.node, after: max(lastTerm, best.last.term))
+        // A learner that is ahead of the remaining voters may have committed entries that they lack.
+        let chosen = reports.filter { !$0.voters.isEmpty && !best.last.isAtLeastAsUpToDate(as: $0.last) }.mostComplete ?? best
+        return .refound(on: chosen.member.node, after: max(lastTerm, chosen.last.term))
     }
 
     /// The most complete responding replica, if there is one, is not a voter. Data can remain only on a learner or on an absent node.

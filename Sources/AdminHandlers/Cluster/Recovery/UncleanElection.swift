@@ -120,6 +120,7 @@ final class UncleanElection {
         let reports = Dictionary(grouping: reports, by: \.group)
         let running = Set(shared.peerVoters.withLock { Array($0.values) } + [registered[shared.node]].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
+        var awaitsOpening = false
         for place in places {
             guard let group = place.group else { continue }
             let lost = LostGroup(
@@ -127,9 +128,10 @@ final class UncleanElection {
                 lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow), running: running)
             let verdict = shared.leaders.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
+            if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
             verdicts.append((group, verdict))
         }
-        if !stillLed.isEmpty, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
+        if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
         var waits: [RaftGroupID: [NodeID]] = [:]
         for (group, verdict) in verdicts {
             switch verdict {
