@@ -284,8 +284,11 @@ package final class Node: Sendable {
     /// Checkpoints all Raft groups, so that the next start replays nothing. `done` is called on a worker thread.
     /// - Parameter deadline: partitions that have not begun by then are left to the journal.
     package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
-        if history.ledger.needsSaving { environment.backgroundLane.run { [history] in history.ledger.saveOrWarn() } }
-        let counter = Counter(open: replicationInboxes.count, done: done)
+        let counter = Counter(open: replicationInboxes.count + 1, done: done)
+        environment.backgroundLane.run { [history] in
+            history.ledger.saveOrWarn()
+            counter.count()
+        }
         for inbox in replicationInboxes {
             inbox.post { core in core.checkpointAll(until: deadline) { counter.count() } }
         }

@@ -31,6 +31,9 @@ package final class NodeCore: CoreBody {
     package var engine: EmbeddedEngine { context.engine }
     package var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
 
+    /// For a node that stops: whether a peer has yet to report how far its journal is durable.
+    package func awaitsLastReports() -> Bool { historyExchange?.awaitsLastReports() ?? false }
+
     init(_ index: Int, of node: Node) throws(StartError) {
         let now = node.environment.clock.now
         let context = CoreContext(index, of: node)

@@ -150,6 +150,7 @@ package struct Server {
         try await listeners.close()
         await drain(cores)
         await flush.flushNode()
+        await awaitLastReports(node, cores: cores)
         let deadline = max(stopBegan + Self.stopTime, environment.clock.now + Self.checkpointTimeMin)
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             node.checkpointAll(until: deadline) { done.resume() }
@@ -273,6 +274,11 @@ package struct Server {
     private func letClientsMove(_ cores: EventLoopCores) async {
         let deadline = ContinuousClock.now + Self.farewellTime
         while ContinuousClock.now < deadline, await connectionCount(cores) > 0 { await pause(.milliseconds(20)) }
+    }
+
+    private func awaitLastReports(_ node: Node, cores: EventLoopCores) async {
+        let (deadline, home) = (ContinuousClock.now + .milliseconds(500), node.gateway.owner(of: .metadata))
+        while ContinuousClock.now < deadline, await onCore(home, of: cores, { $0.awaitsLastReports() }) { await pause(.milliseconds(2)) }
     }
 
     private func connectionCount(_ cores: EventLoopCores) async -> Int {

@@ -87,7 +87,9 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     ends(third, "the data directory belongs to node 2, but this is node 3")
     # Its own of some time ago: what it has acknowledged since is not there.
     put(third, tmp_path / "node-3")
-    ends(third, "the node is stopping: ")
+    third.launch()
+    assert third.says("this node has lost data that it acknowledged")
+    third.kill()
     # Of the same node in another cluster. The others do not speak to it, and without them it lets no client in.
     put(third, foreign.nodes[2].directory / "data")
     third.launch()

@@ -49,11 +49,15 @@ def expect(target: Cluster | Node, values: list[bytes]) -> None:
         assert [record.value for record in client.consume("t", 0, 0, len(values))] == values, client.name
 
 
+def until_witnessed(cluster: Cluster) -> None:
+    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
+
+
 def filled(new_cluster: NewCluster, count: int = 3, replicas: int = 0) -> tuple[Cluster, list[bytes]]:
     cluster = new_cluster(count)
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("t", 1, replicas=replicas or count) == 0
-    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
+    until_witnessed(cluster)
     return cluster, write(cluster, "early")
 
 
@@ -240,22 +244,50 @@ def test_a_damaged_record_of_witnesses_needs_no_operator(new_cluster: NewCluster
     expect(cluster, values)
 
 
-def test_a_backup_from_before_the_cluster_grew_needs_a_recovery(new_cluster: NewCluster) -> None:
+@pytest.mark.parametrize("keep", ["cluster", "backup"])
+def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_history(new_cluster: NewCluster, keep: str) -> None:
     cluster = new_cluster(1)
     node = cluster.nodes[0]
     node.martlet("topics", "create", "t", "--partitions", "1")
     values = write(cluster, "early")
     old = snapshot(cluster, node)
-    cluster.add()
-    cluster.add()
+    others = [cluster.add(), cluster.add()]
+    until_witnessed(cluster)
+    later = write(cluster, "later")
+    node.stop()
+    newer = data(node).rename(node.directory / "newer")
+    old.rename(data(node))
+    refuses_to_run(node, "[outdated_backup]")
+    refuses_to_run(node, RETIRED)
+    if keep == "cluster":
+        mount(node, newer)
+        values += later
+    else:
+        for other in others:
+            other.kill()
+            shutil.rmtree(data(other))
+        node.arguments.append("--accept-data-loss")
+    cluster.start()
     until_healthy(cluster)
-    write(cluster, "lost")
+    expect(cluster, values + write(cluster, "last"))
+
+
+def test_the_only_voter_waits_for_its_peer_before_it_leads_from_a_backup(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(1)
+    node = cluster.nodes[0]
+    cluster.add()
+    until_witnessed(cluster)
+    node.stop()
+    old = shutil.copytree(data(node), node.directory / "snapshot")
+    node.start()
+    node.martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "2")
+    values = write(cluster, "early")
     node.stop()
     mount(node, old)
     node.launch()
     assert node.says(LOST)
     recover(cluster, node)
-    expect(cluster, values + write(cluster, "late"))
+    expect(cluster, values)
 
 
 def test_nodes_that_are_restored_from_snapshots_of_different_ages_continue_from_the_newest(new_cluster: NewCluster) -> None:

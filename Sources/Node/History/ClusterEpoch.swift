@@ -35,6 +35,17 @@ struct ClusterEpoch {
         node.environment.log(.error, Self.fork(at: peer.node).text)
     }
 
+    /// Stops a node that has continued alone from outdated data. Its logs have diverged from its peers', so it cannot repair itself.
+    func retireOwnDirectory(witness peer: NodeID) {
+        retire([node.identity.voter])
+        // [outdated_backup] The node ran alone from a backup, but other nodes have a later history. Remedy: Start it with its newer
+        // directory, or with an empty one and `--join-only`. To keep the backup, empty the others and use `--accept-data-loss` once.
+        node.environment.crash(
+            "this node has run alone from an outdated data directory, but node \(peer) has a later history. Keep a copy of the directory. "
+                + "Start this node with its newer one, or with an empty one and --join-only. To continue from this directory instead, "
+                + "empty all other nodes and start it with --accept-data-loss [outdated_backup]")
+    }
+
     /// Keeps each fork in the health verdict until its node has a new data directory or is removed.
     func reportForks() {
         for peer in node.history.ledger.current.forkedPeers {

@@ -17,28 +17,49 @@ final class HistoryExchange: CoreService {
     private var checked: Set<NodeID> = []
     private var sent: [NodeID: (own: JournalWitness?, at: Instant)] = [:]
     private var gatherEnd: Instant?
+    /// Whether the Raft groups whose only voter is this node may lead.
+    private var soleVotersMayLead: Bool
+    /// The peers whose last report a stopping node awaits. Nil until it stops.
+    private var awaitedAtStop: Set<NodeID>?
     /// Nil while the ledger is being written.
     private var nextSave: Instant? = .origin
 
     private var node: Node { context.node }
     private var ledger: LedgerStore { node.history.ledger }
     private var own: VoterID { node.identity.voter }
+    private var isSoleMetadataVoter: Bool { context.replication.replica(.metadata)?.configuration.voters == [own] }
 
-    init(_ context: CoreContext, heartbeats: PeerHeartbeats) { (self.context, self.heartbeats) = (context, heartbeats) }
+    init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
+        (self.context, self.heartbeats, soleVotersMayLead) = (context, heartbeats, !context.node.gate.isEnabled)
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged, node.hasCaughtUp { ledger.update { $0.forgetPeers(where: image.wasRemoved) } }
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard heartbeats.didBeat else { return nil }
-        if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
-        guard ledger.current.isWitnessed else { return nil }
-        gatherEnd = gatherEnd ?? now + Self.gatherTime
-        if let gatherEnd, now >= gatherEnd {
-            self.gatherEnd = .distantFuture
-            clear(nil)
+        if heartbeats.didBeat { exchange(at: now) }
+        guard node.gate.isEnabled, gatherEnd != .distantFuture else { return nil }
+        let end = gatherEnd ?? (ledger.current.peers.isEmpty ? now : now + Self.gatherTime)
+        gatherEnd = now < end ? end : .distantFuture
+        guard now >= end else { return end }
+        clear(nil)
+        return nil
+    }
+
+    /// The first call requests a last report from each live peer, so that a stopped node remembers all that they have acknowledged to it.
+    func awaitsLastReports() -> Bool {
+        if awaitedAtStop == nil, ledger.current.isWitnessed {
+            let peers = checked.intersection(node.nodes.living)
+            awaitedAtStop = peers
+            for peer in peers.sorted() { report(to: peer) }
         }
+        return awaitedAtStop?.isDisjoint(with: node.nodes.living) == false
+    }
+
+    private func exchange(at now: Instant) {
+        if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
+        guard ledger.current.isWitnessed else { return }
         let (progress, living) = (progress, node.nodes.living)
         for peer in node.gateway.peerVoters.withLock({ $0.keys.sorted() }) {
             let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false
@@ -47,7 +68,6 @@ final class HistoryExchange: CoreService {
         noteActivity()
         ClusterEpoch(node).reportForks()
         saveIfDue(at: now)
-        return nil
     }
 
     /// Nil until the current run is on disk. A peer would otherwise remember a run that a crash can erase.
@@ -60,7 +80,7 @@ final class HistoryExchange: CoreService {
         let (known, hasChecked) = (ledger.current, checked.contains(peer))
         let report = HistoryReport(
             sender: own, own: hasChecked ? progress : nil, remembered: known.witness(of: peer), retired: known.retired,
-            hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer))
+            hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer) || awaitedAtStop?.contains(peer) == true)
         sent[peer] = (report.own, context.environment.clock.now)
         node.peerClient.notify(peer, of: report)
     }
@@ -98,9 +118,11 @@ final class HistoryExchange: CoreService {
                 ClusterEpoch(node).retireAfterFork(report.sender)
                 return self.report(to: peer)
             }
+            if soleVotersMayLead, isSoleMetadataVoter { return ClusterEpoch(node).retireOwnDirectory(witness: peer) }
             node.quarantineAll("node \(peer) remembers writes that it lacks, as after a rollback to a disk snapshot", after: remembered.run)
         }
         checked.insert(peer)
+        awaitedAtStop?.remove(peer)
         if let progress = report.own, progress.voter == report.sender { ledger.update { $0.remember(progress) } }
         if report.hasChecked, !node.gate.hasCleared(peer) { clear(peer) }
         if report.wantsReply { self.report(to: peer) }
@@ -108,7 +130,9 @@ final class HistoryExchange: CoreService {
 
     private func clear(_ peer: NodeID?) {
         for (peer, frame) in node.gate.clear(peer) { node.spread(frame, from: peer) }
-        if node.gate.isEnabled, node.gate.isOpenToAny { node.releaseSoleVoters() }
+        guard !soleVotersMayLead, node.gate.isOpenToAny || peer == nil && isSoleMetadataVoter else { return }
+        soleVotersMayLead = true
+        node.releaseSoleVoters()
     }
 }
 

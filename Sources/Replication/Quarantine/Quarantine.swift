@@ -41,7 +41,7 @@ public final class Quarantine {
     public func add(_ group: RaftGroupID, _ loss: HistoryLoss, formerLast: LogPosition? = nil, isDetached: Bool = false) {
         guard loss != .intact || heldSoleVoters != nil, let replica = core.replica(group) else { return }
         if loss == .intact {
-            guard group.isPartition, replica.configuration.voters == [core.voter] else { return }
+            guard replica.configuration.voters == [core.voter] else { return }
             heldSoleVoters?.append(group)
         } else {
             let wasDetached = entries[group].map { $0.replica === replica && $0.hasDetachedJournal } ?? false
@@ -54,7 +54,7 @@ public final class Quarantine {
     /// Adds all replicas of the core, after a proven loss.
     public func addAll() { for group in core.groups { add(group, .proven) } }
 
-    /// Keeps partitions with one replica from leading. They need no peer for that, so none could tell them of a rollback in time.
+    /// Keeps Raft groups with one voter from leading. They need no peer for that, so none could tell them of a rollback in time.
     public func holdSoleVoters() { heldSoleVoters = [] }
 
     public func releaseSoleVoters() {
@@ -105,7 +105,11 @@ public final class Quarantine {
     public func distrust(_ member: VoterID, in group: RaftGroupID) {
         core.leaders.resign(group, from: member.node)
         guard let replica = core.replica(group) else { return }
-        if replica.leader == member { return core.elect(replica) }
+        if replica.leader == member {
+            // A learner holds no election, but must forget the leader too.
+            replica.raft.forgetLeader()
+            core.elect(replica)
+        }
         replica.raft.forgetProgress(of: member)
         core.markDirty(replica)
     }
