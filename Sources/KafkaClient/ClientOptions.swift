@@ -22,6 +22,8 @@ public struct ClientOptions: Sendable {
     public var tls: TLSDialler?
     /// The SASL credentials; nil if the client does not authenticate.
     public var login: ClientLogin?
+    /// How long a new connection waits for its first response; nil for `requestTimeout`. A frozen node still accepts connections.
+    package var handshakeTimeout: Duration?
 
     public init() {}
 }

@@ -32,6 +32,12 @@ public struct ClusterView: Sendable {
 
         /// Whether every partition has a leader.
         public var isReady: Bool { error.isNone && !partitions.isEmpty && partitions.allSatisfy { $0.leader >= 0 } }
+
+        /// The partitions for records without a key: those that have a leader, or all if none has.
+        package var keylessPartitions: [Int32] {
+            let led = partitions.filter { $0.leader >= 0 }
+            return (led.isEmpty ? partitions : led).map(\.index)
+        }
     }
 
     public var clusterID: String?

@@ -67,35 +67,15 @@ extension KafkaClient {
 
     /// Looks up the offset for `spec` in a partition. Returns -1 if no record has that timestamp or a later one.
     public func offset(of spec: OffsetSpec, in topic: String, partition: Int32) async throws(KafkaClientError) -> Int64 {
-        let timestamp: Int64 =
-            switch spec {
-            case .latest: -1
-            case .earliest: -2
-            case .timestamp(let time): time
-            }
-        return try await retryingAdmin { () async throws(KafkaClientError) in
+        try await retryingAdmin { () async throws(KafkaClientError) in
             let (_, leader) = try await self.leader(of: topic, partition)
-            let request = ListOffsetsRequest.with { request in
-                request.replicaId = -1
-                request.topics = [
-                    .with { data in
-                        data.name = topic
-                        data.partitions = [
-                            .with {
-                                $0.partitionIndex = partition
-                                $0.timestamp = timestamp
-                            }
-                        ]
-                    }
-                ]
-            }
+            let request = ListOffsetsRequest(for: spec, in: [TopicPartition(topic, partition)], committedOnly: false)
             let response = try await self.send(request, to: .node(leader))
             guard let answer = response.topics.first?.partitions.first else {
                 throw .badAnswer(from: "node \(leader)", to: .listOffsets, .truncated)
             }
             try Self.check(answer.errorCode, "partition \(partition) of \(topic)", nil)
-            // v0 returns a list of offsets instead, newest first.
-            return answer.offset >= 0 ? answer.offset : answer.oldStyleOffsets.first ?? -1
+            return answer.foundOffset
         }
     }
 

@@ -2,6 +2,7 @@ import KafkaMessages
 public import KafkaProtocol
 public import NIOCore
 public import NIOPosix
+import Synchronization
 
 /// A client of one cluster. It routes each request to the right node, manages the connections, and retries after retriable errors.
 ///
@@ -32,7 +33,7 @@ public actor KafkaClient {
     /// The last known node addresses. They are kept when `view` is discarded, because the bootstrap nodes may be the ones that died.
     private var addresses: [BrokerAddress] = []
     /// Nodes whose last connection failed. They are tried last, because an unresponsive node costs a full timeout.
-    private var suspects: Set<BrokerAddress> = []
+    private nonisolated let suspects = Mutex<Set<BrokerAddress>>([])
     /// Cached coordinators, discarded whenever an attempt fails.
     var coordinators: [CoordinatorKind: [String: ClusterView.Broker]] = [:]
     /// The error that every request throws once the client is permanently closed.
@@ -62,7 +63,9 @@ public actor KafkaClient {
     nonisolated func sibling(retryTimeout: Duration) -> KafkaClient {
         var options = options
         options.retryTimeout = retryTimeout
-        return KafkaClient(bootstrap: bootstrap, options: options, group: group)
+        let (sibling, known) = (KafkaClient(bootstrap: bootstrap, options: options, group: group), suspects.withLock { $0 })
+        sibling.suspects.withLock { $0 = known }
+        return sibling
     }
 
     /// Closes all connections.
@@ -214,6 +217,7 @@ public actor KafkaClient {
         for address in addresses where !candidates.contains(address) { candidates.append(address) }
         if let open = candidates.lazy.compactMap({ self.connections[$0] }).first { return open }
         var failure = KafkaClientError.invalid("no address to connect to was given")
+        let suspects = suspects.withLock { $0 }
         for address in candidates.filter({ !suspects.contains($0) }) + candidates.filter({ suspects.contains($0) }) {
             do throws(KafkaClientError) {
                 return try await open(address)
@@ -241,10 +245,10 @@ public actor KafkaClient {
                 throw ending
             }
             connections[address] = connection
-            suspects.remove(address)
+            suspects.withLock { _ = $0.remove(address) }
             return .success(connection)
         } catch {
-            suspects.insert(address)
+            suspects.withLock { _ = $0.insert(address) }
             return .failure(error)
         }
     }
@@ -254,7 +258,7 @@ public actor KafkaClient {
         case .cannotConnect, .closed, .timedOut, .badAnswer:
             if connections[connection.address] === connection { connections[connection.address] = nil }
             connection.close()
-            suspects.insert(connection.address)
+            suspects.withLock { _ = $0.insert(connection.address) }
             doubtView()
         case .unwritable, .unsupported, .refused, .invalid: break
         }

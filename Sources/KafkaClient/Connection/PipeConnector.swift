@@ -47,7 +47,8 @@ public enum PipeConnector {
             $0.clientSoftwareName = options.software.name
             $0.clientSoftwareVersion = options.software.version
         }
-        pipe.sendForBody(request, version: version) { result in
+        let timeout = options.handshakeTimeout.map { min($0, options.requestTimeout) }
+        pipe.sendForBody(request, version: version, timeout: timeout) { result in
             do throws(KafkaClientError) {
                 let body = try result.get()
                 let code = body.getInteger(at: body.readerIndex, as: Int16.self).map(ErrorCode.init)

@@ -24,6 +24,8 @@ public struct ConsumerOptions: Sendable {
     public var assignors: [PartitionAssignor] = [.range, .roundRobin]
     /// The maximum size of a decompressed batch in bytes. A larger batch is an error.
     package var batchBytesMax = 128 << 20
+    /// If true, a partition without a reachable leader neither delays nor fails a poll while others can be read.
+    package var toleratesOutages = false
 
     public init() {}
 

@@ -10,7 +10,7 @@ extension KafkaConsumer {
         let leaders = try await client.leaders(of: Set(assignment.map(\.topic)).sorted())
         guard !isClosed, !hasRecords else { return }
         var wanted: [BrokerAddress: [TopicPartition: Int64]] = [:]
-        for partition in assignment {
+        for partition in assignment where readers[partition] != nil {
             if let leader = leaders[partition] {
                 wanted[leader, default: [:]][partition] = readers[partition]?.fetchOffset
             } else {
@@ -56,12 +56,14 @@ extension KafkaConsumer {
         await client.doubtView()
     }
 
+    private var canReadOthers: Bool { options.toleratesOutages && readers.values.contains { $0.failingSince == nil } }
+
     private func note(_ error: KafkaClientError, of partition: TopicPartition) {
         let since = readers[partition]?.failingSince ?? .now
         if error.code == .offsetOutOfRange, options.start != nil {
             readers[partition] = nil
             outOfRange.insert(partition)
-        } else if error.isRetriable, ContinuousClock.now - since < options.retryTimeout {
+        } else if error.isRetriable, ContinuousClock.now - since < options.retryTimeout || canReadOthers {
             readers[partition]?.failingSince = since
         } else {
             readers[partition]?.failingSince = nil

@@ -38,6 +38,8 @@ public actor KafkaConsumer {
     /// The start offsets of partitions without a committed offset. Looking up the latest offset a second time would skip records.
     private var starts: [TopicPartition: Int64] = [:]
     private var isPolling = false
+    /// When the lookup of a partition's start offset first and last failed. Used only with ``ConsumerOptions/toleratesOutages``.
+    private var failedLookups: [TopicPartition: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)] = [:]
 
     /// Creates a group member with its own connections. It joins on its first poll, and waits for topics that do not exist yet.
     public init(_ client: KafkaClient, group: String, topics: [String], options: ConsumerOptions = ConsumerOptions())
@@ -67,6 +69,12 @@ public actor KafkaConsumer {
 
     /// For each partition, the offset after the last record that a poll returned.
     public var positions: [TopicPartition: Int64] { readers.mapValues(\.position) }
+
+    /// The partitions that have been failing for longer than ``ConsumerOptions/retryTimeout``. They are still retried.
+    package var stalled: [TopicPartition] {
+        let limit = ContinuousClock.now - options.retryTimeout
+        return assignment.filter { (readers[$0]?.failingSince ?? failedLookups[$0]?.first).map { $0 < limit } ?? false }
+    }
 
     /// Returns the next records as soon as there are any, in order within each partition.
     ///
@@ -179,15 +187,20 @@ public actor KafkaConsumer {
     }
 
     private func findPositions() async throws(KafkaClientError) {
-        let missing = assignment.filter { readers[$0] == nil }
+        let recently = ContinuousClock.now - .milliseconds(500)
+        let missing = assignment.filter { readers[$0] == nil && failedLookups[$0]?.last ?? recently <= recently }
         if missing.isEmpty { return }
         var offsets = starts
         if let membership {
             offsets.merge(try await client.committedOffsets(of: membership.group, missing, stable: true).mapValues(\.offset)) { $1 }
         }
-        let begun = try await startOffsets(of: missing.filter { offsets[$0] == nil || outOfRange.contains($0) })
+        var lookup = AvailableOffsets(client, patience: .zero)
+        let begun = try await startOffsets(of: missing.filter { offsets[$0] == nil || outOfRange.contains($0) }, &lookup)
+        for partition in missing {
+            failedLookups[partition] = lookup.unavailable[partition] == nil ? nil : (failedLookups[partition]?.first ?? .now, .now)
+        }
         starts.merge(begun) { $1 }
-        for partition in missing where readers[partition] == nil {
+        for partition in missing where readers[partition] == nil && failedLookups[partition] == nil {
             guard let offset = begun[partition] ?? offsets[partition] else {
                 throw .refused(.unknownTopicOrPartition, about: "partition \(partition)", detail: nil)
             }
@@ -196,12 +209,22 @@ public actor KafkaConsumer {
         }
     }
 
-    private func startOffsets(of partitions: [TopicPartition]) async throws(KafkaClientError) -> [TopicPartition: Int64] {
+    private func startOffsets(of partitions: [TopicPartition], _ lookup: inout AvailableOffsets) async throws(KafkaClientError)
+        -> [TopicPartition: Int64]
+    {
         guard let first = partitions.first else { return [:] }
         guard let start = options.start else { throw .invalid("\(first) has no committed offset: seek, or set ConsumerOptions.start") }
-        let found = try await client.offsets(of: start, in: partitions, committedOnly: options.readsCommitted)
+        var found: [TopicPartition: Int64] = [:]
+        var open = partitions
         // If no record has the timestamp or a later one, start at the end of the log.
-        let ends = try await client.offsets(of: .latest, in: partitions.filter { found[$0] == -1 }, committedOnly: options.readsCommitted)
-        return found.merging(ends) { $1 }
+        for spec in [start, .latest] {
+            if options.toleratesOutages {
+                found.merge(try await lookup.offsets(of: spec, in: open, committedOnly: options.readsCommitted)) { $1 }
+            } else {
+                found.merge(try await client.offsets(of: spec, in: open, committedOnly: options.readsCommitted)) { $1 }
+            }
+            open = open.filter { found[$0] == -1 }
+        }
+        return found.filter { $0.value >= 0 }
     }
 }

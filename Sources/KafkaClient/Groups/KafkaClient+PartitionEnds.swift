@@ -30,16 +30,10 @@ extension KafkaClient {
     public func offsets(
         of spec: OffsetSpec, in partitions: [TopicPartition], committedOnly: Bool = false
     ) async throws(KafkaClientError) -> [TopicPartition: Int64] {
-        let timestamp: Int64 =
-            switch spec {
-            case .latest: -1
-            case .earliest: -2
-            case .timestamp(let time): time
-            }
-        return try await retrying { () async throws(KafkaClientError) in
+        try await retrying { () async throws(KafkaClientError) in
             var offsets: [TopicPartition: Int64] = [:]
             for (leader, members) in try await self.byLeader(partitions) {
-                offsets.merge(try await self.offsets(at: timestamp, in: members, ledBy: leader, committedOnly: committedOnly)) { $1 }
+                offsets.merge(try await self.offsets(at: spec, in: members, ledBy: leader, committedOnly: committedOnly)) { $1 }
             }
             return offsets
         }
@@ -49,8 +43,8 @@ extension KafkaClient {
     public func contents(of partitions: [TopicPartition], ledBy leader: Int32) async throws(KafkaClientError) -> [TopicPartition:
         PartitionContents]
     {
-        let starts = try await offsets(at: -2, in: partitions, ledBy: leader)
-        let ends = try await offsets(at: -1, in: partitions, ledBy: leader)
+        let starts = try await offsets(at: .earliest, in: partitions, ledBy: leader)
+        let ends = try await offsets(at: .latest, in: partitions, ledBy: leader)
         let held = try await held(of: partitions, on: leader)
         return ends.reduce(into: [:]) { contents, end in
             contents[end.key] = PartitionContents(
@@ -60,30 +54,15 @@ extension KafkaClient {
     }
 
     private func offsets(
-        at timestamp: Int64, in members: [TopicPartition], ledBy leader: Int32, committedOnly: Bool = false
+        at spec: OffsetSpec, in members: [TopicPartition], ledBy leader: Int32, committedOnly: Bool = false
     ) async throws(KafkaClientError) -> [TopicPartition: Int64] {
-        let request = ListOffsetsRequest.with { request in
-            request.replicaId = -1
-            request.isolationLevel = committedOnly ? 1 : 0
-            request.topics = members.byTopic().map { topic, partitions in
-                .with { data in
-                    data.name = topic
-                    data.partitions = partitions.map { partition in
-                        .with {
-                            $0.partitionIndex = partition
-                            $0.timestamp = timestamp
-                        }
-                    }
-                }
-            }
-        }
+        let request = ListOffsetsRequest(for: spec, in: members, committedOnly: committedOnly)
         var offsets: [TopicPartition: Int64] = [:]
         for topic in try await send(request, to: .node(leader)).topics {
             for partition in topic.partitions {
                 let place = TopicPartition(topic.name, partition.partitionIndex)
                 try Self.check(partition.errorCode, "partition \(place)", nil)
-                // v0 returns a list of offsets instead, newest first.
-                offsets[place] = partition.offset >= 0 ? partition.offset : partition.oldStyleOffsets.first ?? -1
+                offsets[place] = partition.foundOffset
             }
         }
         return offsets
