@@ -29,10 +29,13 @@ package struct BrowsedRecord: Sendable, Encodable {
         var isTruncated: Bool
         var format: String
         var schema: String?
+        /// For exports; nil if the JSON is truncated.
+        var hash: String?
 
         init(_ field: DecodedField, bytesMax: Int) {
             json = String(decoding: field.json.utf8.prefix(bytesMax), as: UTF8.self)
             (isTruncated, format, schema) = (field.json.utf8.count > bytesMax, field.format, field.schemaID?.description)
+            hash = isTruncated ? nil : field.contentHash
         }
     }
 
@@ -57,6 +60,9 @@ package struct BrowsedRecord: Sendable, Encodable {
     var transactionalProducer: Int64?
     /// Nil unless the record was written in a transaction.
     var transaction: TransactionLookup.Status?
+
+    /// Whether the key or the value has a schema id, if it was decoded as `auto`. Nil if it is null.
+    package func hasSchema(isKey: Bool) -> Bool? { (isKey ? key : value).map { $0.decoded?.schema != nil || $0.problem != nil } }
 
     /// - Parameter bytesMax: the size limit for the key, for the value, and for all headers together.
     init(_ record: RecordView, in batch: RecordBatchHeader, partition: Int32, bytesMax: Int, _ decoder: PageDecoder) throws {

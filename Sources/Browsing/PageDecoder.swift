@@ -13,13 +13,14 @@ package struct PageDecoder: Sendable {
 
     package var keyFormat = FieldFormat.auto
     package var valueFormat = FieldFormat.auto
+    private let topic: String
     private let registry: (any SchemaSource)?
-    private var schemas: [SchemaID: Result<RecordSchema, FormatError>] = [:]
-    private var missing: [SchemaID] = []
+    private var schemas: [SchemaKey: Result<RecordSchema, FormatError>] = [:]
+    private var missing: [SchemaKey] = []
     private var lookupTime = Duration.zero
     private(set) var work = 0
 
-    package init(registry: (any SchemaSource)?) { self.registry = registry }
+    package init(topic: String, registry: (any SchemaSource)?) { (self.topic, self.registry) = (topic, registry) }
 
     /// Nil if there is nothing to decode.
     func field(of record: RecordView, isKey: Bool) throws -> EncodedField? {
@@ -34,29 +35,29 @@ package struct PageDecoder: Sendable {
 
     mutating func decode(_ field: EncodedField) -> Result<DecodedField, FormatError> {
         guard work < Self.workMax else { return .failure(FormatError("one page decodes at most \(Self.workMax >> 20) MiB")) }
-        let found = field.schemaID.map { schema($0) }
+        let found = field.schemaKey(in: topic).map { schema($0) }
         return field.decoded(with: found, work: &work)
     }
 
-    private mutating func schema(_ id: SchemaID) -> Result<RecordSchema, FormatError> {
-        if let known = schemas[id] { return known }
+    private mutating func schema(_ key: SchemaKey) -> Result<RecordSchema, FormatError> {
+        if let known = schemas[key] { return known }
         guard registry != nil else {
-            return .failure(FormatError("it seems to have schema \(id), but console.schema-registry.url is not set"))
+            return .failure(FormatError("it seems to have schema \(key.id), but console.schema-registry.url is not set"))
         }
-        if schemas.count + missing.count < Self.schemasMax, !missing.contains(id) { missing.append(id) }
-        return .failure(FormatError("schema \(id) was not looked up: one page uses at most \(Self.schemasMax) schemas"))
+        if schemas.count + missing.count < Self.schemasMax, !missing.contains(key) { missing.append(key) }
+        return .failure(FormatError("schema \(key.id) was not looked up: one page uses at most \(Self.schemasMax) schemas"))
     }
 
     /// - Parameter earlierWork: the value of `work` before the scan, which is not counted if it must be repeated.
     /// - Returns: whether any schema was missing.
     mutating func loadMissing(earlierWork: Int) async -> Bool {
         guard let registry, !missing.isEmpty else { return false }
-        for id in missing {
+        for key in missing {
             let began = ContinuousClock.now
             if lookupTime < Self.lookupTimeMax, !Task.isCancelled {
-                schemas[id] = await registry.schema(id)
+                schemas[key] = await registry.schema(key)
             } else {
-                schemas[id] = .failure(FormatError("schema \(id) was not looked up: the schema registry is slow", isOfRegistry: true))
+                schemas[key] = .failure(FormatError("schema \(key.id) was not looked up: the schema registry is slow", isOfRegistry: true))
             }
             lookupTime += .now - began
         }
@@ -67,8 +68,8 @@ package struct PageDecoder: Sendable {
     /// Decodes the records that the page shows.
     mutating func decode(_ records: inout [BrowsedRecord], bytesMax: Int) async {
         // Values first: binary keys may look like many different schema ids.
-        for id in records.map({ $0.value?.pending?.schemaID }) + records.map({ $0.key?.pending?.schemaID }) {
-            if let id { _ = schema(id) }
+        for field in records.map({ $0.value?.pending }) + records.map({ $0.key?.pending }) {
+            if let key = field?.schemaKey(in: topic) { _ = schema(key) }
         }
         _ = await loadMissing(earlierWork: 0)
         work = 0

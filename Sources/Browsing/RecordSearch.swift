@@ -55,7 +55,7 @@ package struct RecordSearch: Sendable {
     /// Whether the newest records come first.
     package var isBackwards = true
     package var filter = RecordFilter()
-    package var decoder = PageDecoder(registry: nil)
+    package var decoder: PageDecoder
     /// The maximum number of records per page.
     package var count = 50
     /// Longer keys and values are truncated.
@@ -66,6 +66,7 @@ package struct RecordSearch: Sendable {
     package init(_ topic: String, _ client: KafkaClient) {
         self.topic = topic
         self.client = client
+        decoder = PageDecoder(topic: topic, registry: nil)
     }
 
     /// - Parameter ranges: the offsets that remain to be searched in each partition.

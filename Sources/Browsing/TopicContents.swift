@@ -13,9 +13,12 @@ package struct TopicContents: Sendable {
     package init(of topics: [ClusterView.Topic], _ client: KafkaClient) async {
         var byLeader: [Int32: [TopicPartition]] = [:]
         for topic in topics {
-            for partition in topic.partitions where partition.leader >= 0 {
+            for partition in topic.partitions {
                 byLeader[partition.leader, default: []].append(TopicPartition(topic.name, partition.index))
             }
+        }
+        if let leaderless = byLeader.removeValue(forKey: -1), let first = leaderless.first {
+            problems.append("partition \(first)\(leaderless.count == 1 ? " has" : " and \(leaderless.count - 1) more have") no leader")
         }
         for (leader, places) in byLeader.sorted(by: { $0.key < $1.key }) {
             do throws(KafkaClientError) {

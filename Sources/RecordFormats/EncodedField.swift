@@ -27,9 +27,15 @@ package struct DecodedField: Sendable {
 
     /// The JSON, except that a UUID or hex has no quotes.
     package var text: String { schemaID == nil && json.hasPrefix("\"") ? String(json.dropFirst().dropLast()) : json }
+
+    /// See ``JSONValue/contentHash``. Nil if the JSON is too large to parse.
+    package var contentHash: String? {
+        guard case .success(let value) = Result(catching: { try JSONValue(parsing: ArraySlice(json.utf8)) }) else { return nil }
+        return value.contentHash
+    }
 }
 
-/// A record's key or value that may need decoding. Get its `schemaID`, look that up, and pass the result to `decoded`.
+/// A record's key or value that may need decoding. Get its `schemaKey`, look that up, and pass the result to `decoded`.
 package struct EncodedField: Sendable {
     /// A field may decode to this many bytes for each of its own, because JSON repeats the names that the schema has once.
     private static let growthMax = 256
@@ -62,6 +68,9 @@ package struct EncodedField: Sendable {
         (bytes, schemaID, self.headerRest, self.format, self.isKey) = (Array(field), id, headerRest, format, isKey)
     }
 
+    /// Nil without a schema id.
+    package func schemaKey(in topic: String) -> SchemaKey? { schemaID.map { SchemaKey($0, topic: topic, isKey: isKey) } }
+
     /// A zero byte and four bytes of id. Registries count from 1, and five zero bytes begin every small 64-bit integer.
     private static func number(_ bytes: UnsafeRawBufferPointer) -> SchemaID? {
         guard bytes.count >= 5, bytes[0] == 0 else { return nil }
@@ -81,25 +90,42 @@ package struct EncodedField: Sendable {
     ///   - schema: the result of looking up `schemaID`; nil if that is nil.
     ///   - work: grows by the cost of decoding, in bytes, even if decoding fails.
     package func decoded(with schema: Result<RecordSchema, FormatError>?, work: inout Int) -> Result<DecodedField, FormatError> {
-        let guess = isKey && headerRest == nil ? bytes.withUnsafeBytes(Self.guess) : nil
-        guard let schemaID, let schema else { return primitive(format == .auto ? guess ?? .hex : format, work: &work) }
-        let result = schema.flatMap { schema in
-            write("not valid \(schema.formatName) for schema \(schemaID): ", work: &work) { json in
-                try schema.read(after: headerRest ?? bytes[5...], payload: headerRest == nil ? nil : bytes[...], into: &json)
-            }.map { DecodedField(json: $0, format: schema.formatName, schemaID: schemaID) }
+        guard let schemaID, let schema else {
+            return format == .auto
+                ? guessed(work: &work) ?? primitive(bytes[...], .hex, work: &work) : primitive(bytes[...], format, work: &work)
+        }
+        func read(_ data: ArraySlice<UInt8>) -> Result<DecodedField, FormatError> {
+            schema.flatMap { schema in
+                write("not valid \(schema.formatName) for schema \(schemaID): ", work: &work) { json in
+                    try schema.read(after: headerRest ?? data.dropFirst(5), payload: headerRest == nil ? nil : data, into: &json)
+                }.map { DecodedField(json: $0, format: schema.formatName, schemaID: schemaID) }
+            }
+        }
+        let result = read(bytes[...])
+        guard isKey, case .failure(let error) = result, !error.isOfRegistry else { return result }
+        for window in WindowedKey.readings(of: bytes) where headerRest != nil || window.key.count > 5 {
+            if case .success(let key) = read(window.key) { return .success(window.wrapping(key)) }
         }
         // An integer or a UUID that begins with a zero byte only looks as if it had a schema id.
-        guard case .failure(let error) = result, !error.isOfRegistry, let guess else { return result }
-        return primitive(guess, work: &work)
+        return guessed(work: &work) ?? result
     }
 
-    private func primitive(_ format: FieldFormat, work: inout Int) -> Result<DecodedField, FormatError> {
+    /// A key as an integer or a UUID, with or without a window.
+    private func guessed(work: inout Int) -> Result<DecodedField, FormatError>? {
+        guard isKey, headerRest == nil else { return nil }
+        for window in WindowedKey.readings(of: bytes) where window.isRecent {
+            if let guess = window.key.withUnsafeBytes(Self.guess) { return primitive(window.key, guess, work: &work).map(window.wrapping) }
+        }
+        return bytes.withUnsafeBytes(Self.guess).map { primitive(bytes[...], $0, work: &work) }
+    }
+
+    private func primitive(_ bytes: ArraySlice<UInt8>, _ format: FieldFormat, work: inout Int) -> Result<DecodedField, FormatError> {
         write("not a valid \(format.rawValue): ", work: &work) { json in
             if let size = format.size, size != bytes.count { throw FormatError("it has \(bytes.count) bytes instead of \(size)") }
-            var input = PayloadReader(bytes[...])
+            var input = PayloadReader(bytes)
             switch format {
-            case .auto, .raw, .hex: try json.string(ValueText.hex(bytes[...]))
-            case .uuid: try json.string(ValueText.uuid(bytes[...]))
+            case .auto, .raw, .hex: try json.string(ValueText.hex(bytes))
+            case .uuid: try json.string(ValueText.uuid(bytes))
             case .float: try json.float(bits: input.bigEndian(4))
             case .double: try json.double(bits: input.bigEndian(8))
             case .uint32, .uint64: try json.token(String(input.bigEndian(bytes.count)))
@@ -120,6 +146,8 @@ package struct EncodedField: Sendable {
         do {
             try body(&json)
             return .success(json.text)
+        } catch let ambiguity as AmbiguousMessage {
+            return .failure(FormatError(ambiguity.description))
         } catch {
             return .failure(FormatError("\(failure())\(error)"))
         }

@@ -14,9 +14,24 @@ package enum SchemaID: Hashable, Sendable, CustomStringConvertible {
     var path: String { if case .number = self { "/schemas/ids/\(self)" } else { "/schemas/guids/\(self)" } }
 }
 
+/// What a schema is looked up by. Each context of a registry counts its own ids, and the subject tells the registry which context is meant.
+package struct SchemaKey: Hashable, Sendable {
+    package let id: SchemaID
+    /// Nil for a GUID, which is unique across contexts.
+    package let subject: String?
+
+    package init(_ id: SchemaID, topic: String, isKey: Bool) {
+        self.id = id
+        subject = if case .number = id { Self.subject(of: topic, isKey: isKey) } else { nil }
+    }
+
+    /// The subject that serializers use by default.
+    package static func subject(of topic: String, isKey: Bool) -> String { topic + (isKey ? "-key" : "-value") }
+}
+
 /// Supplies schemas, usually from a registry through a cache.
 package protocol SchemaSource: Sendable {
-    func schema(_ id: SchemaID) async -> Result<RecordSchema, FormatError>
+    func schema(_ key: SchemaKey) async -> Result<RecordSchema, FormatError>
 }
 
 /// A schema with everything that it references, ready to decode records.
@@ -51,29 +66,49 @@ package final class RecordSchema: Sendable {
     }
 
     /// Reads a schema and its references through the REST API of Confluent's Schema Registry.
-    /// - Parameter get: returns the response for a path.
-    package static func load(_ id: SchemaID, get: (String) async throws -> JSONValue) async throws -> RecordSchema {
-        let root = try await get(id.path)
+    /// - Parameter get: returns the response for a path. If there is none, it throws a `FormatError` that is not `isOfRegistry`.
+    package static func load(_ id: SchemaID, subject: String? = nil, get: (String) async throws -> JSONValue) async throws -> RecordSchema {
+        func underSubject(_ path: String) async throws -> JSONValue? {
+            guard let subject else { return nil }
+            do {
+                return try await get("\(path)?subject=\(percentEncoded(subject))")
+            } catch let error as FormatError where !error.isOfRegistry {
+                return nil
+            }
+        }
+        // The schema is under another subject if the record was copied from another topic, or if its producer names subjects differently.
+        let root = if let found = try await underSubject(id.path) { found } else { try await get(id.path) }
+        var owner = root["subject"]?.string
+        if owner == nil, root["references"]?.items?.isEmpty == false {
+            owner = try await underSubject(id.path + "/versions")?.items?.first?["subject"]?.string
+        }
         let type = root["schemaType"]?.string ?? "AVRO"
         var (texts, seen, bytes) = ([String](), Set<String>(), 0)
-        func add(_ entry: JSONValue) async throws {
+        func add(_ entry: JSONValue, of owner: String) async throws {
             guard let text = entry["schema"]?.string else { throw FormatError("the registry's response has no schema", isOfRegistry: true) }
             bytes += text.utf8.count
             guard bytes <= textBytesMax, seen.count <= referencesMax else {
                 throw FormatError("it has more than \(textBytesMax) bytes or \(referencesMax) references")
             }
             for reference in type == "JSON" ? [] : entry["references"]?.items ?? [] {
-                guard let subject = reference["subject"]?.string, let version = reference["version"]?.integer else {
+                guard let name = reference["subject"]?.string, let version = reference["version"]?.integer else {
                     throw FormatError("a reference has no subject or no version")
                 }
+                let subject = context(of: name).isEmpty ? context(of: owner) + name : name
                 // Old records may need a version that has been soft-deleted since.
                 let path = "/subjects/\(percentEncoded(subject))/versions/\(version == -1 ? "latest" : String(version))?deleted=true"
-                if seen.insert(path).inserted { try await add(get(path)) }
+                if seen.insert(path).inserted { try await add(get(path), of: subject) }
             }
             texts.append(text)
         }
-        try await add(root)
+        try await add(root, of: owner ?? "")
         return try RecordSchema(type: type, texts: texts)
+    }
+
+    /// The `:.NAME:` that begins a subject outside the default context. A reference without one is in the context of its schema.
+    private static func context(of subject: String) -> String {
+        guard subject.hasPrefix(":."), let end = subject.dropFirst().firstIndex(of: ":") else { return "" }
+        return String(subject[...end])
     }
 
     private static func percentEncoded(_ text: String) -> String {
@@ -104,8 +139,8 @@ package final class RecordSchema: Sendable {
         case .json: try json.write(JSONValue(parsing: payload ?? framing))
         case .protobuf(let schema):
             var input = PayloadReader(framing)
-            let type = try schema.message(at: &input)
-            try ProtoReader(schema: schema).read(payload ?? input.rest, as: type, into: &json)
+            let types = try schema.candidates(at: &input)
+            try ProtoReader(schema: schema).read(payload ?? input.rest, asOneOf: types, into: &json)
         }
     }
 }

@@ -3,11 +3,18 @@ import Foundation
 import KafkaClient
 import KafkaRecords
 import NIOCore
+import NodeConfig
 
 /// A change to the cluster, decoded from the JSON body of a console request.
 protocol ConsoleChange: Decodable, Sendable {
     /// - Returns: a description of what was done, for the user and for the log.
     func make(_ client: KafkaClient) async throws -> String
+    /// Runs before ``make(_:)``, and throws if the change would write records that do not fit their topic's schema.
+    func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws
+}
+
+extension ConsoleChange {
+    func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws {}
 }
 
 /// A change that was made only in part. The part that was made is logged, and the request fails.
@@ -57,7 +64,7 @@ enum ConsoleChanges {
         var settings: [Pair]?
 
         func make(_ client: KafkaClient) async throws -> String {
-            let configs = (settings ?? []).map { ConfigChange(key: $0.name, value: $0.value) }
+            let configs = try (settings ?? []).map { ConfigChange(key: $0.name, value: try ValueWithUnit.plain($0.value, of: $0.name)) }
             try await client.createTopics([NewTopic(name: topic, partitions: partitions, replicationFactor: replicas, configs: configs)])
             return "created topic \(topic)"
         }
@@ -88,7 +95,8 @@ enum ConsoleChanges {
         var value: String?
 
         func make(_ client: KafkaClient) async throws -> String {
-            try await client.alterTopicConfigs(topic, [ConfigChange(key: name, value: value)])
+            let plain = try value.map { try ValueWithUnit.plain($0, of: name) }
+            try await client.alterTopicConfigs(topic, [ConfigChange(key: name, value: plain)])
             return "set \(name) of topic \(topic) to \(value ?? "its default")"
         }
     }
@@ -99,10 +107,19 @@ enum ConsoleChanges {
         var key: String?
         var value: String?
         var headers: [Pair]?
+        /// Write the text even if the topic has a schema.
+        var ignoreSchema: Bool?
+
+        func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws {
+            guard ignoreSchema != true else { return }
+            try await PlainTextCheck(topic: client.topic(topic), client: client, registry: registry).run(
+                hasKey: key != nil, hasValue: value != nil)
+        }
 
         func make(_ client: KafkaClient) async throws -> String {
-            let count = Int32(max(1, try await client.topic(topic).partitions.count))
-            let partition = partition ?? key.map { Partitioner.partition(of: $0.utf8, count: count) } ?? Int32.random(in: 0..<count)
+            let found = try await client.topic(topic)
+            let byKey = key.map { Partitioner.partition(of: $0.utf8, count: Int32(max(1, found.partitions.count))) }
+            let partition = partition ?? byKey ?? found.keylessPartitions.randomElement() ?? 0
             var batch = RecordBatchBuilder()
             try batch.append(
                 key: key.map { ByteBuffer(string: $0) }, value: value.map { ByteBuffer(string: $0) },

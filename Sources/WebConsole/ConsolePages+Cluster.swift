@@ -141,10 +141,12 @@ extension ConsolePages {
             ])
         var notes: [String] = []
         // Query all partitions, because a transaction that no coordinator knows also blocks consumers.
-        let places = topics.flatMap { topic in topic.partitions.filter { $0.leader >= 0 }.map { TopicPartition(topic.name, $0.index) } }
+        let places = topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.name, $0.index) } }
+        var lookup = AvailableOffsets(client)
         let held = await part("blocked consumers cannot be shown", &notes) {
-            try await client.heldBack(in: client.offsets(of: .latest, in: places))
+            try await client.heldBack(in: lookup.offsets(of: .latest, in: places))
         }
+        if let outage = PartitionOutage(of: lookup) { notes.append("blocked consumers may be missing: \(outage)") }
         return TransactionsPage(open: shown.rows, paging: shown.paging, heldBack: held ?? [], notes: notes)
     }
 }

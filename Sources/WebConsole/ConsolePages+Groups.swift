@@ -78,6 +78,7 @@ extension ConsolePages {
         let group = try await client.existingGroup(query.text("name"))
         var notes = UnmatchedSubscription.all(of: group).prefix(10).map(\.text)
         let lags = await part("lag is not known", &notes) { try await GroupLag(of: group, ages: await guest.viewer.recordAges, client) }
+        if let outage = lags?.outage { notes.append("the lag is incomplete: \(outage)") }
         if let problem = lags?.ages.problem { notes.append(problem) }
         var rows = lags?.partitions ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])
         // Keep the response small: the members are listed separately, and commit metadata may be long.

@@ -71,7 +71,8 @@ extension ConsolePages {
             (row.groups, row.groupCount) = (readers.map { Array($0[topic.name].prefix(2)) }, readers?[topic.name].count)
             return row
         }
-        return TopicsPage(topics: rows, paging: shown.paging, notes: notes + contents.problems + (census?.problems.sorted() ?? []))
+        notes += Set(contents.problems).union(census?.problems ?? []).sorted()
+        return TopicsPage(topics: rows, paging: shown.paging, notes: notes)
     }
 
     struct TopicPage: Encodable {
@@ -116,7 +117,7 @@ extension ConsolePages {
         case "groups":
             let readers = try await groups(reading: topic.name)
             page.groups = readers
-            page.notes += readers.notes
+            page.notes += readers.notes.filter { !contents.problems.contains($0) }
         case "settings":
             page.settings = await part("settings are not shown", &page.notes) {
                 try await client.topicConfigs(topic.name).map(SettingRow.init(ofTopic:))

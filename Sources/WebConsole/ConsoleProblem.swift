@@ -1,5 +1,6 @@
 import KafkaClient
 import KafkaProtocol
+import NodeConfig
 
 /// Why the console rejects or fails a request.
 struct ConsoleProblem: Error {
@@ -24,6 +25,7 @@ struct ConsoleProblem: Error {
         switch error {
         case let problem as ConsoleProblem: self = problem
         case let error as KafkaClientError: self.init(Self.status(of: error), "\(error)\(Self.advice(for: error))")
+        case let error as ConfigurationError: self.init(.badRequest, "\(error)")
         case DecodingError.keyNotFound(let key, _): self.init(.badRequest, "the request lacks \(key.stringValue)")
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context),
             DecodingError.dataCorrupted(let context):

@@ -13,6 +13,8 @@ struct RecordPages {
     private static let partitionsMax = 500
     /// The size limit of a key or value that is requested in full. A longer one is still truncated.
     private static let wholeBytesMax = 8 << 20
+    /// The largest integer that JavaScript reads exactly.
+    private static let positionMax: Int64 = 1 << 53 - 1
 
     func page() async throws -> RecordSearch.Page {
         if let cause = guest.noRecords { throw ConsoleProblem(.forbidden, cause) }
@@ -24,19 +26,30 @@ struct RecordPages {
         let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
         var search = RecordSearch(topic.name, client)
         search.isBackwards = from == "newest" || from == "live"
-        (search.filter, search.decoder) = (try filter(), PageDecoder(registry: guest.registry))
+        (search.filter, search.decoder) = (try filter(), PageDecoder(topic: topic.name, registry: guest.registry))
         (search.decoder.keyFormat, search.decoder.valueFormat) = (try format("keyFormat"), try format("valueFormat"))
         if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places)
-        let ranges = try zip(places, await positions(from, in: places)).map { place, position in
+        var lookup = AvailableOffsets(client)
+        let starts = try await lookup.offsets(of: .earliest, in: places)
+        let ends = try await lookup.offsets(of: .latest, in: places)
+        let positions = try await positions(from, in: places, &lookup)
+        let outage = PartitionOutage(of: lookup)
+        if let outage, lookup.unavailable.count == places.count { throw outage }
+        let ranges = try zip(places, positions).map { place, position in
+            if lookup.unavailable[place] != nil {
+                // The next page keeps the position, in case the partition is back by then.
+                let kept = min(max(position, 0), Self.positionMax)
+                return (partition: place.partition, offsets: kept..<kept)
+            }
             guard let start = starts[place], let end = ends[place], start <= end else {
                 throw ConsoleProblem(.notFound, "there is no partition \(place): the topic has \(topic.partitions.count)")
             }
             let edge = min(max(position, start), end)
             return (partition: place.partition, offsets: search.isBackwards ? start..<edge : edge..<end)
         }
-        return try await search.page(of: ranges)
+        var page = try await search.page(of: ranges)
+        if let outage { page.notes.append("records are missing: \(outage)") }
+        return page
     }
 
     private func filter() throws -> RecordFilter {
@@ -58,7 +71,7 @@ struct RecordPages {
     }
 
     /// The offset at which the search starts in each partition. It may be out of range.
-    private func positions(_ from: String, in places: [TopicPartition]) async throws -> [Int64] {
+    private func positions(_ from: String, in places: [TopicPartition], _ lookup: inout AvailableOffsets) async throws -> [Int64] {
         if let next = query["next"] {
             let offsets = next.split(separator: "_").compactMap { Int64($0) }
             guard offsets.count == places.count else {
@@ -71,7 +84,7 @@ struct RecordPages {
         case "oldest": return places.map { _ in 0 }
         case "offset": return Array(repeating: try query.number("at"), count: places.count)
         case "time":
-            let found = try await client.offsets(of: .timestamp(query.time("at")), in: places)
+            let found = try await lookup.offsets(of: .timestamp(query.time("at")), in: places)
             return places.map { place in found[place].flatMap { $0 >= 0 ? $0 : nil } ?? .max }
         default: return places.map { _ in .max }
         }

@@ -82,7 +82,10 @@ extension WebConsole: ConsoleBackend {
             let change = try ConsoleChanges.read(request.name, body)
             let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
             do {
-                let done = try await guest.viewer.change { try await change.make($0) }
+                let done = try await guest.viewer.change { client in
+                    try await change.checkSchemas(client, registry: guest.registry)
+                    return try await change.make(client)
+                }
                 logger.info("console: \(author) \(done.plain())")
                 return try Self.json(done)
             } catch let partial as PartialChange {

@@ -78,7 +78,7 @@ def test_every_fault_of_a_store_is_outlasted(store: FaultyStore, start: Start) -
     assert all(each == values for each in read)
     assert not any(store.faults.values()), "some faults were never met"
     assert listed(node, "t", "earliest") == [0] and listed(node, "t", "latest-tiered") == [2]
-    assert f"in {count} partitions read" in archive(store, "verify")
+    assert f"in {count} partition" in archive(store, "verify")
     store.faults["GET"].append("NoSuchKey")
     assert "are missing from the archive" in archive(store, "verify", status=1)
     store.faults["GET"].append("changes a byte")
@@ -159,7 +159,7 @@ def test_a_restore_gives_nothing_up_unasked(store: FaultyStore, start: Start) ->
     node.martlet("topics", "create", "t")
     assert "a different topic with that name" in archive(store, *restore, "--skip-gaps", status=1)
     Confluent(node.address).delete_topic("t")
-    assert "1 records restored" in archive(store, *restore, "--accept-loss")
+    assert "1 record restored" in archive(store, *restore, "--accept-loss")
     assert [r.value for r in Java(node.address).consume("t", 0, 2, 1)] == values[2:]
 
 

@@ -320,3 +320,12 @@ def test_of_ten_thousand_groups_a_page_is_sent_with_the_most_lag_first(new_node:
     activity = api.call("activity")
     assert len(activity) < 2000 and (json.loads(activity)["lagging"][0]["name"], json.loads(activity)["groupCount"]) == ("the-slow-one", 10_001)
     assert api.get("groups", state="Stable")["groups"] == []
+
+
+def test_topic_settings_may_have_units(new_node: NewNode) -> None:
+    node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
+    api = Api(node, token=TOKEN)
+    api.post("create-topic", topic="t", settings=[{"name": "retention.ms", "value": "7d"}])
+    api.post("configure-topic", topic="t", name="retention.bytes", value="1GiB")
+    assert "a duration such as" in api.call("configure-topic", {"topic": "t", "name": "retention.ms", "value": "7x"}, status=400)
+    assert json.loads(node.martlet("topics", "describe", "t", "-o", "json"))["configs"] == {"retention.ms": "604800000", "retention.bytes": str(1 << 30)}

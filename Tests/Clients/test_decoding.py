@@ -159,6 +159,49 @@ def test_protobuf_from_text_and_from_descriptors_matches_the_reference_json(shop
         shop.check(topic, [json_format.MessageToDict(message, **options) for message in messages], "Protobuf")
 
 
+def test_an_id_and_its_references_are_looked_up_in_the_context_of_the_topic(shop: Shop) -> None:
+    first, topic = shop.customers(1), shop.topic()
+    number = shop.registry.entries[-1]["id"]
+    for subject, symbol in (("unit", "WRONG"), (":.other:unit", "RIGHT")):
+        shop.registry.register(subject, {"schema": json.dumps({"type": "enum", "name": "Unit", "symbols": [symbol]})})
+    body = {"schema": '["Unit"]', "references": [{"name": "Unit", "subject": "unit", "version": 1}]}
+    shop.registry.register(f":.other:{topic}-value", body)["id"] = number
+    shop.write(topic, struct.pack(">bI", 0, number) + b"\0\0")
+    shop.check(first, [{"id": 2**62, "name": "Name 0"}], "Avro")
+    shop.check(topic, ["RIGHT"], "Avro")
+
+
+def test_a_windowed_key_is_decoded_and_a_key_that_is_not_printed_cannot_fail(shop: Shop) -> None:
+    topic, registry = shop.topic(), ["--schema-registry", shop.registry.url]
+    key = AvroSerializer(shop.client, '"string"')("tea", SerializationContext(topic, MessageField.KEY))
+    shop.write(topic, b"1", key=key + struct.pack(">q", AT_MS))
+    assert json.loads(shop.consume(topic, *registry, "--format", "%k").stdout) == {"key": "tea", "windowStart": AT_MS}
+    shop.write(topic, b"2", key=key + b"?")
+    assert shop.consume(topic, *registry).stdout == "1\n2\n"
+    shop.consume(topic, *registry, "-K:", status=1)
+
+
+def test_an_edit_of_the_decoded_value_is_rejected(shop: Shop) -> None:
+    line, copy = json.loads(shop.consume(shop.customers(1), "--schema-registry", shop.registry.url, "-J").stdout), shop.topic()
+    shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line, sort_keys=True, indent=1))
+    line["valueDecoded"]["id"] += 1
+    assert "valueDecoded was changed" in shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line), status=1)
+    del line["valueDecodedHash"]
+    assert "valueDecoded was ignored" in shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line))
+    shop.check(copy, [{"id": 2**62, "name": "Name 0"}] * 2, "Avro")
+
+
+def test_the_console_writes_text_into_a_topic_with_a_schema_only_if_told_to(shop: Shop) -> None:
+    filled, empty = shop.customers(1), shop.topic()
+    shop.client.register_schema(f"{empty}-value", Schema('"string"', "AVRO"))
+    for topic in (filled, empty):
+        count = len(shop.page(topic)["records"])
+        assert "have a schema" in shop.api.call("produce", {"topic": topic, "value": "{}"}, status=400)
+        assert shop.api.post("produce", topic=topic, key="a tombstone").endswith(f"offset {count}")
+        assert shop.api.post("produce", topic=topic, value="{}", ignoreSchema=True).endswith(f"offset {count + 1}")
+    assert shop.api.post("produce", topic=shop.topic(), key="k", value="{}").endswith("offset 0")
+
+
 def test_json_schema(shop: Shop) -> None:
     topic, value = shop.topic(), {"id": 2**63 - 1, "tags": ["ü", None]}
     shop.write(topic, value, JSONSerializer(json.dumps({"title": "Thing", "type": "object"}), shop.client))
@@ -230,6 +273,7 @@ def test_filters_see_decoded_keys_and_values(shop: Shop) -> None:
         ({"key": "11"}, [11, 120]),
         ({"header": "source=web", "field": f"id>={2**62 + 116}"}, [117, 119]),
         ({"field": f"id={2**62 + 1}"}, [1]),
+        ({"field": "id>5 && name=Name 7 || id=5"}, [7, 120]),
         ({"field": "items.sku=tea"}, [120]),
         ({"search": 'NAME":"name 7"'}, [7]),
         ({"header": "sourc"}, []),

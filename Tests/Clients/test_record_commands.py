@@ -125,15 +125,44 @@ def test_json_keeps_its_topic_a_binary_header_name_and_a_missing_timestamp(shell
 def test_json_that_is_not_a_record_sends_nothing(shell: Shell) -> None:
     topic = shell.topic()
     for line, cause in [
-        ('{"key":"k","payload":"v"}', "unknown field 'payload'"),
+        ('{"key":"k","valeu":"v"}', "unknown field 'valeu'"),
+        ('{"value":"v","payload":"v"}', "exclude each other"),
+        ('{"payload":null,"payload_error":"not Avro"}', "unknown field 'payload_error'"),
+        ('{"headers":["name"]}', "no value"),
         ('{"value":{"a":1}}', "value must be a string"),
         ('{"valueBase64":"*"}', "not valid base64"),
         ('{"headers":[{"value":"v"}]}', "no name"),
-        ("{", "one JSON object on each line"),
+        ('{"value"', "one JSON object on each line"),
     ]:
         said = shell.failure("produce", topic, "--input", "json", data=b'{"value":"good"}\n\n' + line.encode() + b"\n")
         assert "line 3" in said and cause in said
     assert shell.records(topic) == []
+
+
+def test_the_json_of_kcat_and_rpk_is_produced(shell: Shell) -> None:
+    sent = [Record(b"v", b"k", (("a", b"1"), ("a", None)), 1_700_000_000_123), Record(None, b"gone", (), 5)]
+    source, copy = shell.topic(sent), shell.topic()
+    shell.out("produce", copy, "--input", "json", data=shell.kcat("-C", "-t", source, "-e", "-J"))
+    rpk = {"topic": source, "key": "k", "value": "}", "headers": [{"key": "h", "value": "1"}], "timestamp": 7, "partition": 0, "offset": 9}
+    shell.out("produce", copy, "--input", "json", data=f"{json.dumps(rpk, indent=2)}\n{json.dumps(rpk)}\n".encode())
+    assert "not closed" in shell.failure("produce", copy, "--input", "json", data=json.dumps(rpk, indent=2)[:-1].encode())
+    stored = [dataclasses.replace(r, partition=None, offset=None, timestamp_type=None) for r in shell.records(copy)]
+    assert stored == sent + [Record(b"}", b"k", (("h", b"1"),), 7)] * 2
+
+
+def test_a_record_is_not_taken_for_the_password(shell: Shell) -> None:
+    advice = "set MARTLET_PASSWORD, or give --password-file"
+    assert f"cannot supply the password: {advice}" in shell.failure("produce", "orders", "--user", "alice", data=b"record\n")
+    assert f"no password was read from standard input: {advice}" in shell.failure("topics", "list", "--user", "alice")
+
+
+def test_the_flags_and_the_zoneless_time_of_kafkas_tools_are_accepted(shell: Shell, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("TZ", "Asia/Tokyo")
+    topic = shell.topic([Record(b"v", None, (), 1_700_000_000_000 + n) for n in range(3)])
+    shell.out("groups", "reset-offsets", "--group", topic, "--topic", topic, "--to-datetime", "2023-11-14T22:13:20.001", "--create", "--execute")
+    assert json.loads(shell.out("groups", "describe", f"--group={topic}", "-o", "json"))["lag"] == 2
+    words = ["--brokers", shell.address, "topics", "describe", "--topic", topic]
+    assert subprocess.run([binary(), *words], capture_output=True, text=True, timeout=DEADLINE).stdout.startswith(topic)
 
 
 def test_format_strings_print_what_kcat_prints(shell: Shell) -> None:

@@ -182,6 +182,7 @@ def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(n
     inspect(node, "verify")
     said = restore(node)
     assert "is left out, because it was deleted" in said and "local: created empty" in said and "ledger gets retention.bytes=-1" in said, said
+    assert "NOT_LEADER_OR_FOLLOWER" not in said
     client = Confluent(node.address)
     assert {"ledger", "document.versions", "empty", "local"} == {name for name in client.topics() if not name.startswith("__")}
     assert client.watermarks("ledger", 2) == (0, 0) and client.watermarks("local", 1) == (0, 0)

@@ -67,6 +67,11 @@ struct RebalanceStoryTests {
         #expect(causes.last?.kind == "unknown99")
     }
 
+    @Test func joinsAndLeavesGetTheirAdviceOnce() {
+        let (join, leave) = (RebalanceStory(rebalance([1])), RebalanceStory(rebalance([2])))
+        #expect(RebalanceStory.advice(for: [join, leave, join, leave, join, leave]).count == 1)
+    }
+
     @Test func adviceNeedsTheSameCauseThreeTimes() {
         let expiry = RebalanceStory(rebalance([4]))
         let join = RebalanceStory(rebalance([1, 4]))

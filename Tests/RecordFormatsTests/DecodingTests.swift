@@ -4,8 +4,8 @@ import RecordFormats
 import Testing
 
 /// The JSON of a payload, or "error: " and the reason.
-private func decode(_ payload: [UInt8], _ schema: RecordSchema) throws -> String {
-    let field = try #require(([0, 0, 0, 0, 7] + payload).withUnsafeBytes { EncodedField($0, as: .auto, isKey: false, header: nil) })
+private func decode(_ payload: [UInt8], _ schema: RecordSchema, isKey: Bool = false) throws -> String {
+    let field = try #require(([0, 0, 0, 0, 7] + payload).withUnsafeBytes { EncodedField($0, as: .auto, isKey: isKey, header: nil) })
     var work = 0
     switch field.decoded(with: .success(schema), work: &work) {
     case .success(let decoded): return decoded.json
@@ -54,6 +54,54 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
         #expect(try decode([2, 2], schema).hasSuffix("no message at index 1"))
     }
 
+    @Test func thePayloadDecidesBetweenMessagesAfterAMapOrTheAmbiguityIsReported() throws {
+        let nested = "message B { optional int32 b = 1; optional int32 x = 2; } message C { optional int32 c = 1; optional string y = 2; }"
+        let schema = try proto("message A { map<string, int32> m = 1; \(nested) }")
+        #expect(try decode([4, 0, 2, 0x10, 1], schema) == #"{"x":1}"#)
+        #expect(try decode([4, 0, 2, 0x12, 0], schema) == #"{"y":""}"#)
+        let ambiguous = try decode([4, 0, 2, 8, 1], schema)
+        #expect(ambiguous.hasPrefix("error: it is ambiguous") && ambiguous.hasSuffix(#"A.B {"b":1} or A.C {"c":1}"#))
+        let explicit = try proto("message A { message MEntry { option map_entry = true; } \(nested) }")
+        #expect(try decode([4, 0, 2, 8, 1], explicit) == #"{"b":1}"#)
+    }
+
+    @Test func aKeyMayEndInAWindowButAValueMayNot() throws {
+        let (schema, zeros) = (try avro(#""int""#), [UInt8](repeating: 0, count: 7))
+        let (start, end): ([UInt8], [UInt8]) = (zeros + [5], zeros + [9])
+        for window in [start, start + [0, 0, 0, 3]] {
+            #expect(try decode([2] + window, schema, isKey: true) == #"{"key":1,"windowStart":5}"#)
+        }
+        let session: [UInt8] = [2] + end + start
+        #expect(try decode(session, schema, isKey: true) == #"{"key":1,"windowStart":5,"windowEnd":9}"#)
+        #expect(try decode(session, schema).hasPrefix("error: "))
+    }
+
+    @Test func aReferenceIsInTheContextOfItsSchema() async throws {
+        let responses = [
+            "/schemas/ids/1?subject=t-value": #"{"schema":"\"int\"","references":[{"subject":"r","version":1}]}"#,
+            "/schemas/ids/1/versions?subject=t-value": #"[{"subject":":.c:t-value","version":1}]"#,
+            "/subjects/%3A.c%3Ar/versions/1?deleted=true": #"{"schema":"\"int\""}"#,
+        ]
+        var paths: Set<String> = []
+        _ = try await RecordSchema.load(.number(1), subject: "t-value") { path in
+            paths.insert(path)
+            return try JSONValue(parsing: ArraySlice((responses[path] ?? "").utf8))
+        }
+        #expect(paths == Set(responses.keys))
+    }
+
+    @Test func theContentHashIgnoresOnlyFormatting() throws {
+        func hash(_ text: String) throws -> String { try JSONValue(parsing: ArraySlice(text.utf8)).contentHash }
+        #expect(try hash(#"{"a":1.0,"b":["\u00e9",1e-2]}"#) == hash(#"{ "b": ["é", 0.01], "a": 1 }"#))
+        let different = ["1", #""1""#, "[1]", "[[1],2]", "[[1,2]]", "9007199254740992", "9007199254740993", "null", "{}", "[]"]
+        #expect(try Set(different.map(hash)).count == different.count)
+    }
+
+    @Test(arguments: ["a=1 &&", "a=1 AND b=2", "(a=1 || b) && c", "a='1 && b"])
+    func aConditionThatWouldSilentlyMatchNothingIsRejected(condition: String) {
+        #expect(throws: FormatError.self) { try FieldCondition(condition) }
+    }
+
     @Test func billionsOfEmptyItemsEndAtTheOutputLimit() throws {
         let schema = try avro(#"{"type":"array","items":{"type":"record","name":"Empty","fields":[]}}"#)
         #expect(try decode([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 0], schema).contains("decodes to more than"))
@@ -95,6 +143,7 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
     @Test(arguments: [
         ("a", true), ("z", false), ("a=1500", true), ("$.a[4].b", true), ("a[3].b", false), ("a.b != x", true), ("a[1]>0", false),
         ("c=18446744073709551616", false), ("c > 18446744073709551616", true), ("a='1500'", false), ("a=null", true),
+        ("a=1500 && c>1", true), ("a && z", false), ("z && a || c", true), ("c != 'x && z'", true), ("c != O'Brien && z", false),
     ])
     func aConditionFindsItsField(condition: String, holds: Bool) throws {
         #expect(try FieldCondition(condition).holds(for: JSONValue(parsing: ArraySlice(jsonText.utf8))) == holds)

@@ -65,7 +65,7 @@ function offsets({ partitions }) {
       { head: "Lag", sort: "lag", by: (row) => row.lag, isNumber: true, cell: (row) => [row.lost && badge("bad", `${count(row.lost)} deleted unread`), lagMark(row.lag, row.lagIsEstimate)] },
       { head: "Time behind", sort: "age", by: (row) => row.ageMs, isNumber: true, cell: lagAge },
       { head: "Committed", sort: "committed", by: (row) => row.committed, isNumber: true, cell: (row) => count(row.committed) },
-      { head: "End", sort: "end", by: (row) => row.logEnd, isNumber: true, cell: (row) => count(row.logEnd) },
+      { head: "End", sort: "end", by: (row) => row.logEnd, isNumber: true, cell: (row) => (row.unavailable ? badge("bad", "unavailable") : count(row.logEnd)) },
       { head: "Member", sort: "member", by: (row) => row.member, isWide: true, cell: (row) => [row.revoking && badge("warn", "to revoke"), muted(row.member ? named(row.member) : "unassigned")] },
     ], { name: "offsets", order: "topic" }),
   ];

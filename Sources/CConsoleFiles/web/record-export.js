@@ -52,6 +52,7 @@ export function jsonLine(topic, { partition, offset, timestamp, key, value, head
   // Decoded JSON is inserted as text, because parsing it would round large numbers.
   const decoded = Object.entries({ key, value }).map(([name, bytes]) => bytes?.decoded && [
     `,"${name}Decoded":${bytes.decoded.json}`, bytes.decoded.schema && `,"${name}SchemaId":"${bytes.decoded.schema}"`,
+    bytes.decoded.hash && `,"${name}DecodedHash":"${bytes.decoded.hash}"`,
   ]);
   return `${line.slice(0, -1)}${decoded.flat().join("")}}`;
 }

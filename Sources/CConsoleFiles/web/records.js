@@ -89,7 +89,7 @@ function moreFilters(query) {
   hasUsedMore ||= ["key", "header", "field", "keyFormat", "valueFormat"].some((name) => query[name]);
   return h("details.record-filters", { open: hasUsedMore }, h("summary", {}, "Filter by key, header or JSON field"),
     h("div.filters", {},
-      filter("JSON field", "field", { placeholder: "customer.id=42, or total>100" }),
+      filter("JSON field", "field", { placeholder: "customer.id=42 && total>100" }),
       filter("Key is", "key", {}),
       filter("Header", "header", { placeholder: "name, or name=value" }),
       choice("Key type", "keyFormat", types),

@@ -19,9 +19,11 @@ function produce({ name, partitions }) {
     select("If left empty", { name: "empty" }, { "": "Write an empty string", none: "Write null (a tombstone)" }),
     field("Headers, one per line", { name: "headers", placeholder: "name=text" }, "textarea"),
     field("Partition", { name: "partition", type: "number", min: 0, max: partitions - 1, placeholder: "chosen by key" }),
+    select("If the topic has a schema", { name: "schema" }, { "": "Write nothing", ignore: "Write plain text anyway" }),
   ];
-  ask("Produce a record", fields, "Produce", ({ key, value, empty, headers, partition }) => post("produce", {
+  ask("Produce a record", fields, "Produce", ({ key, value, empty, headers, partition, schema }) => post("produce", {
     topic: name, key: key || undefined, value: value || (empty ? undefined : ""), headers: pairs(headers), partition: optionalNumber(partition),
+    ignoreSchema: !!schema,
   }));
 }
 

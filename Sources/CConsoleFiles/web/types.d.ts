@@ -67,7 +67,9 @@ interface TopicPartition extends Replicas { partition: number; start?: number; e
 interface TopicPage {
   topic: TopicRow; may: string[]; partitions?: TopicPartition[]; paging?: Paging; settings?: Setting[]; groups?: GroupsPage; records?: RecordsPage;
 }
-interface Bytes { size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string }; problem?: string }
+interface Bytes {
+  size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string; hash?: string }; problem?: string;
+}
 interface FoundRecord {
   partition: number; offset: number; timestamp: number; key?: Bytes; value?: Bytes;
   headers: { name: Bytes; value?: Bytes }[]; headerCount: number; transaction?: "committed" | "aborted" | "open" | "unknown";
@@ -80,7 +82,7 @@ interface GroupRow extends Lag { name: string; state: string; type: string; topi
 interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number; topic?: string }
 interface Member { id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean }
 interface PartitionLag extends Place, Lag {
-  committed?: number; logStart?: number; logEnd?: number; lost?: number; member?: string; revoking?: boolean; nextMember?: string;
+  committed?: number; logStart?: number; logEnd?: number; lost?: number; member?: string; revoking?: boolean; unavailable?: boolean; nextMember?: string;
 }
 interface HeldBack extends Place { offset: number; producer: number; transaction?: string; openForMs?: number }
 interface Rebalance {

@@ -175,7 +175,7 @@ struct PlannedTopic {
     func outcome(isDryRun: Bool) -> String {
         guard state == .new else { return "already exists" }
         guard usesArchive else { return "\(isDryRun ? "would be created" : "created") empty, because it did not use tiered storage" }
-        return "\(restore.recordCount) records \(isDryRun ? "would be restored" : "restored")"
+        return "\(restore.recordCount.counting("record")) \(isDryRun ? "would be restored" : "restored")"
     }
 
     func explanation(of added: [String: String]) -> String {

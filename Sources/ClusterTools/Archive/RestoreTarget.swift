@@ -178,13 +178,16 @@ struct RestoreTarget {
         while true {
             var failure: KafkaClientError
             do throws(KafkaClientError) {
-                let (first, last) = (
-                    try await client.offsets(of: .earliest, in: partitions), try await client.offsets(of: .latest, in: partitions)
-                )
+                // A partition rejects requests while it scans its objects. That is expected, so these retries print no note.
+                var lookup = AvailableOffsets(client, patience: client.options.retryTimeout)
+                let first = try await lookup.offsets(of: .earliest, in: partitions)
+                let last = try await lookup.offsets(of: .latest, in: partitions)
                 if last.count == partitions.count {
                     return Dictionary(uniqueKeysWithValues: last.map { ($0.key, min(first[$0.key] ?? 0, $0.value)..<$0.value) })
                 }
-                failure = .refused(.unknownTopicOrPartition, about: "topic \(topic)", detail: nil)
+                failure =
+                    lookup.unavailable.min { $0.key < $1.key }?.value
+                    ?? .refused(.unknownTopicOrPartition, about: "topic \(topic)", detail: nil)
             } catch {
                 failure = error
             }

@@ -19,7 +19,7 @@ package struct BootstrapCheck {
     package static func run(_ client: KafkaClient, bootstrap: [BrokerAddress]) async throws(KafkaClientError) {
         let failure: KafkaClientError
         do throws(KafkaClientError) {
-            _ = try await client.cluster()
+            try await requestMetadata(client)
             return
         } catch {
             failure = error
@@ -32,6 +32,19 @@ package struct BootstrapCheck {
             guard case .closed = failure else { throw failure }
         case .refused where failure.isRetriable: return
         default: throw failure
+        }
+    }
+
+    /// The client soon gives up on an unresponsive address, to try the next. If none responds, they are tried until the request timeout.
+    private static func requestMetadata(_ client: KafkaClient) async throws(KafkaClientError) {
+        let deadline = ContinuousClock.now + client.options.requestTimeout
+        while true {
+            do throws(KafkaClientError) {
+                _ = try await client.cluster()
+                return
+            } catch {
+                guard case .timedOut = error, ContinuousClock.now < deadline else { throw error }
+            }
         }
     }
 

@@ -8,7 +8,7 @@ package struct PartitionLag: Encodable, Equatable {
     package var partition: Int32
     /// The committed offset, which is that of the next record to read. Nil if there is none.
     package var committed: Int64?
-    /// Nil if the partition does not exist.
+    /// Nil if the partition does not exist or is unavailable.
     package var logStart: Int64?
     package var logEnd: Int64?
     /// The number of unconsumed records, not counting those that retention has deleted. Never negative; nil if unknown.
@@ -29,6 +29,8 @@ package struct PartitionLag: Encodable, Equatable {
     package var revoking: Bool?
     /// The member that has the partition in its target assignment, but does not own it yet.
     package var nextMember: String?
+    /// True if the partition has no reachable leader, so that its lag is unknown; otherwise nil.
+    package var unavailable: Bool?
 
     /// Nil if the partition does not exist.
     var backlog: Backlog? {
@@ -84,20 +86,28 @@ package struct GroupLag {
     package private(set) var ageIsPartial: Bool?
     /// Says why ages are missing.
     package let ages: RecordAges.Measurement
+    /// The partitions that the totals leave out.
+    package let outage: PartitionOutage?
 
     package init(of group: GroupDescription, ages source: RecordAges, _ client: KafkaClient) async throws(KafkaClientError) {
         // Read the committed offsets first, so that the end offsets are never older than them.
         let committed = try await client.committedOffsets(of: group.id)
         let places = group.assignedPartitions.union(committed.keys).sorted()
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places)
-        partitions = PartitionLag.rows(of: group, committed: committed, starts: starts, ends: ends)
+        var lookup = AvailableOffsets(client)
+        let starts = try await lookup.offsets(of: .earliest, in: places)
+        let ends = try await lookup.offsets(of: .latest, in: places)
+        partitions = PartitionLag.rows(of: group, committed: committed, starts: starts, ends: ends).map { row in
+            var row = row
+            if lookup.unavailable[TopicPartition(row.topic, row.partition)] != nil { row.unavailable = true }
+            return row
+        }
+        outage = PartitionOutage(of: lookup)
         let backlogs = partitions.compactMap(\.backlog)
         lag = backlogs.isEmpty ? nil : backlogs.map(\.records).clampedSum
         lagIsEstimate = backlogs.contains(where: \.isEstimate) ? true : nil
         ages = await source.measure([backlogs], client)
         for index in partitions.indices { partitions[index].ageMs = partitions[index].backlog.flatMap(ages.age) }
-        if let (age, isPartial) = ages.oldest(of: backlogs) { (ageMs, ageIsPartial) = (age, isPartial ? true : nil) }
+        if let (age, isPartial) = ages.oldest(of: backlogs) { (ageMs, ageIsPartial) = (age, isPartial || outage != nil ? true : nil) }
     }
 }
 

@@ -54,7 +54,7 @@ package struct PastLag: Encodable, Equatable {
     }
 
     /// The lag during the last `periodMs`, oldest first. As in the present lag, the partitions that are assigned now and have no committed
-    /// offset count from their start.
+    /// offset count from their start, and unavailable partitions are left out.
     package static func series(of timeline: OffsetTimeline, periodMs: Int64, _ client: KafkaClient) async throws(KafkaClientError)
         -> [PastLag]
     {
@@ -62,12 +62,13 @@ package struct PastLag: Encodable, Equatable {
         let uncommitted = assigned.subtracting(timeline.current.offsets.keys)
         let moments = moments(of: timeline, periodMs: periodMs, uncommitted: uncommitted.count)
         let places = uncommitted.union(moments.flatMap(\.offsets.keys)).sorted()
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places)
+        var lookup = AvailableOffsets(client)
+        let starts = try await lookup.offsets(of: .earliest, in: places)
+        let ends = try await lookup.offsets(of: .latest, in: places)
         var series: [PastLag] = []
         for var moment in moments {
             for place in uncommitted where moment.offsets[place] == nil { moment.offsets[place] = starts[place] }
-            let found = try await client.offsets(of: .timestamp(moment.atMs + 1), in: moment.offsets.keys.sorted())
+            let found = try await lookup.offsets(of: .timestamp(moment.atMs + 1), in: moment.offsets.keys.sorted())
             guard let lag = lag(of: moment.offsets, firstLater: found, starts: starts, ends: ends) else { continue }
             series.append(PastLag(agoMs: timeline.current.atMs - moment.atMs, lag: lag))
         }

@@ -111,7 +111,8 @@ package struct RebalanceStory: Encodable, Equatable {
     /// Advice for each cause that triggered at least three rebalances; empty for a stable group.
     package static func advice(for stories: [RebalanceStory]) -> [String] {
         var counts: [String: Int] = [:]
-        for kind in stories.compactMap(\.causes.first?.kind) { counts[kind, default: 0] += 1 }
+        // Joins and leaves have the same advice, so they count together.
+        for kind in stories.compactMap(\.causes.first?.kind) { counts[kind == "memberLeft" ? "memberJoined" : kind, default: 0] += 1 }
         return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.filter { $0.value >= 3 }.compactMap { kind, count in
             Cause.advice[kind].map { "\(count) of the last \(stories.count) rebalances: \($0)" }
         }
@@ -185,8 +186,6 @@ extension RebalanceStory.Cause {
             "members do not revoke in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
         "notSynced": "members join but do not request their assignment: they crash or stall during the rebalance",
         "memberJoined":
-            "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
-        "memberLeft":
             "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
         "leaderRejoined": "the leader requests new assignments: its topics gain partitions, or its pattern matches new topics",
     ]

@@ -1,5 +1,6 @@
 import Foundation
 import HTTPFetch
+package import KafkaClient
 import NIOCore
 import NIOHTTP1
 package import NodeConfig
@@ -26,49 +27,59 @@ package actor SchemaRegistry: SchemaSource {
     private static let entryBytes = 8 << 10
 
     private let options: RegistryOptions
-    private var cache: [SchemaID: Entry] = [:]
+    private var cache: [SchemaKey: Entry] = [:]
     private var cacheBytes = 0
-    private var loading: [SchemaID: Task<Result<RecordSchema, FormatError>, Never>] = [:]
+    private var loading: [SchemaKey: Task<Result<RecordSchema, FormatError>, Never>] = [:]
     /// The last failure to reach the registry. For a short time, other lookups fail at once instead of waiting too.
     private var outage: (error: FormatError, expiry: ContinuousClock.Instant)?
 
     package init(_ options: RegistryOptions) { self.options = options }
 
-    package func schema(_ id: SchemaID) async -> Result<RecordSchema, FormatError> {
-        if let entry = cache[id], entry.expiry > .now { return entry.result }
-        if let task = loading[id] { return await task.value }
-        let task = Task { await load(id) }
-        loading[id] = task
+    package func schema(_ key: SchemaKey) async -> Result<RecordSchema, FormatError> {
+        if let entry = cache[key], entry.expiry > .now { return entry.result }
+        if let task = loading[key] { return await task.value }
+        let task = Task { await load(key) }
+        loading[key] = task
         var result = await task.value
-        loading[id] = nil
+        loading[key] = nil
         var age = Self.schemaAgeMax
         if case .failure(let error) = result {
             age = Self.failureAgeMax
             // Keep an expired schema while the registry is down.
-            if error.isOfRegistry, case .success(let old)? = cache[id]?.result { result = .success(old) }
+            if error.isOfRegistry, case .success(let old)? = cache[key]?.result { result = .success(old) }
         }
-        store(result, as: id, for: age)
+        store(result, as: key, for: age)
         return result
     }
 
-    private func store(_ result: Result<RecordSchema, FormatError>, as id: SchemaID, for age: Duration) {
+    /// Whether a schema is registered for the keys or the values of an existing topic, under the default subject. It is not cached.
+    package func hasSchema(for topic: ClusterView.Topic, isKey: Bool) async throws -> Bool {
+        do {
+            _ = try await get("/subjects/\(SchemaKey.subject(of: topic.name, isKey: isKey))/versions/latest", until: .now + Self.patience)
+            return true
+        } catch let error as FormatError where !error.isOfRegistry {
+            return false
+        }
+    }
+
+    private func store(_ result: Result<RecordSchema, FormatError>, as key: SchemaKey, for age: Duration) {
         var bytes = Self.entryBytes
         if case .success(let schema) = result { bytes += schema.textBytes }
-        cacheBytes -= cache.removeValue(forKey: id)?.bytes ?? 0
+        cacheBytes -= cache.removeValue(forKey: key)?.bytes ?? 0
         while cacheBytes + bytes > Self.cacheBytesMax, let first = cache.min(by: { $0.value.expiry < $1.value.expiry }) {
             cacheBytes -= first.value.bytes
             cache[first.key] = nil
         }
-        cache[id] = Entry(result: result, expiry: .now + age, bytes: bytes)
+        cache[key] = Entry(result: result, expiry: .now + age, bytes: bytes)
         cacheBytes += bytes
     }
 
-    private nonisolated func load(_ id: SchemaID) async -> Result<RecordSchema, FormatError> {
+    private nonisolated func load(_ key: SchemaKey) async -> Result<RecordSchema, FormatError> {
         let deadline = ContinuousClock.now + Self.patience
         do {
-            return .success(try await RecordSchema.load(id) { try await self.get($0, until: deadline) })
+            return .success(try await RecordSchema.load(key.id, subject: key.subject) { try await self.get($0, until: deadline) })
         } catch {
-            return .failure(FormatError("schema \(id): \(error)", isOfRegistry: (error as? FormatError)?.isOfRegistry ?? true))
+            return .failure(FormatError("schema \(key.id): \(error)", isOfRegistry: (error as? FormatError)?.isOfRegistry ?? true))
         }
     }
 
@@ -88,6 +99,8 @@ package actor SchemaRegistry: SchemaSource {
         }
         switch response.status {
         case 200: break
+        // The user may have access to the schema, but not to this subject. The lookup continues without it.
+        case 403 where path.contains("?subject="): throw FormatError("the registry denies access to \(path)")
         case 404:
             // Other servers return 404 too, but without the registry's error code.
             guard response.text.contains("error_code") else { throw failure("returned status 404 for \(path): check the URL's path") }

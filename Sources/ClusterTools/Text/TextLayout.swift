@@ -33,3 +33,8 @@ extension Sequence where Element: CustomStringConvertible {
         return names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
     }
 }
+
+extension BinaryInteger {
+    /// Such as "1 record" or "2 records".
+    package func counting(_ noun: String) -> String { "\(self) \(noun)\(self == 1 ? "" : "s")" }
+}

@@ -25,6 +25,12 @@ package enum StartPoint: Hashable, Sendable {
         }
     }
 
+    /// Like ``init(argument:)``, but a time without a zone is in UTC, as in Kafka's `--to-datetime`.
+    package init?(datetime: String) {
+        let lacksZone = datetime.wholeMatch(of: /\d{4}-\d\d-\d\d[T ][\d:.]+/) != nil
+        self.init(argument: lacksZone ? datetime + "Z" : datetime)
+    }
+
     /// A time in milliseconds since the epoch. It is never negative, because negative times have other meanings in ListOffsets.
     ///
     /// - Parameter base: the time to which `-1h` and `+1h` are relative.

@@ -1,7 +1,39 @@
+/// Comparisons of a JSON document's fields, joined by `&&` and `||`. `&&` binds more tightly.
+package struct FieldCondition: Sendable {
+    private let alternatives: [[FieldComparison]]
+
+    /// - Throws: a `FormatError`.
+    package init(_ text: String) throws {
+        alternatives = try Self.split(text[...], at: "||").map { try Self.split($0, at: "&&").map { try FieldComparison(String($0)) } }
+    }
+
+    package func holds(for document: JSONValue) -> Bool { alternatives.contains { $0.allSatisfy { $0.holds(for: document) } } }
+
+    /// Skips quoted values. A quote opens one only after a comparison sign, so that `name=O'Brien` needs none.
+    private static func split(_ text: Substring, at separator: String) throws -> [Substring] {
+        var (parts, start, rest) = ([Substring](), text.startIndex, text)
+        var followsSign = false
+        while let character = rest.first {
+            if rest.hasPrefix(separator) {
+                parts.append(text[start..<rest.startIndex])
+                rest = rest.dropFirst(separator.count)
+                start = rest.startIndex
+            } else if followsSign, "\"'".contains(character) {
+                guard let end = rest.dropFirst().firstIndex(of: character) else { throw FormatError("a quote is not closed") }
+                rest = rest[end...].dropFirst()
+            } else {
+                rest = rest.dropFirst()
+            }
+            if character != " " { followsSign = "<>=".contains(character) }
+        }
+        return parts + [text[start...]]
+    }
+}
+
 /// A condition on a field of a JSON document, such as `customer.id=42`, `total>=100` or `coupon` for a field that must exist.
 ///
 /// A path continues into every item of an array, unless it names an index: `items.sku`, `items[0].sku`. One matching item is enough.
-package struct FieldCondition: Sendable {
+private struct FieldComparison: Sendable {
     /// The signs of two characters come first, because the first that matches is used.
     private static let signs = ["!=", "<=", ">=", "==", "=", "<", ">"]
 
@@ -13,7 +45,7 @@ package struct FieldCondition: Sendable {
     private let isQuoted: Bool
 
     /// - Throws: a `FormatError`.
-    package init(_ text: String) throws {
+    init(_ text: String) throws {
         let name = text.prefix { !"!<>=".contains($0) }
         let rest = text.dropFirst(name.count)
         let sign = Self.signs.first { rest.hasPrefix($0) }
@@ -25,6 +57,11 @@ package struct FieldCondition: Sendable {
         }
         let operand = Self.trimmed(rest.dropFirst(sign?.count ?? 0))
         isQuoted = operand.count >= 2 && operand.first == operand.last && (operand.first == "\"" || operand.first == "'")
+        let words = operand.lowercased().split(separator: " ")
+        let joinsByWord = words.contains { ["and", "or", "&", "|"].contains($0) } && operand.contains { "<>=".contains($0) }
+        guard isQuoted || !joinsByWord, path.first != UInt8(ascii: "(") else {
+            throw FormatError("join conditions with && or ||, without parentheses, or put the value in quotes")
+        }
         self.path = path.first == Self.dot ? path : [Self.dot] + path
         self.sign = sign
         self.operand = String(isQuoted ? operand.dropFirst().dropLast() : operand)
@@ -38,7 +75,7 @@ package struct FieldCondition: Sendable {
         return text
     }
 
-    package func holds(for document: JSONValue) -> Bool { holds(for: document, at: path[...]) }
+    func holds(for document: JSONValue) -> Bool { holds(for: document, at: path[...]) }
 
     private func holds(for value: JSONValue, at path: ArraySlice<UInt8>) -> Bool {
         if path.isEmpty, sign == nil { return true }

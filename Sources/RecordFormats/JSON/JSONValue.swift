@@ -25,6 +25,37 @@ package enum JSONValue: Sendable {
     package var string: String? { if case .string(let text) = self { text } else { nil } }
     var integer: Int? { if case .literal(let text) = self { Int(text) } else { nil } }
     var items: [JSONValue]? { if case .array(let items) = self { items } else { nil } }
+
+    /// A hash that reveals an edit. It ignores what tools such as jq change: spaces, escapes, the order of members, and how a number is
+    /// written. Exports contain it, so it must never change.
+    package var contentHash: String {
+        // FNV-1a. Each part ends in a byte that UTF-8 does not use.
+        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+        func mix(_ text: String) {
+            for byte in text.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
+            hash = (hash ^ 0xFF) &* 0x100_0000_01B3
+        }
+        func add(_ value: JSONValue) {
+            switch value {
+            case .literal(let text):
+                let number = Double(text)
+                let whole = Int128(text) ?? number.flatMap { Int128(exactly: $0) }
+                mix(whole?.description ?? number.map { "~\($0.bitPattern)" } ?? text)
+            case .string(let text): mix("\"" + text)
+            case .array(let items):
+                mix("[\(items.count)")
+                for item in items { add(item) }
+            case .object(let members):
+                mix("{\(members.count)")
+                for member in members.sorted(by: { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }) {
+                    mix(member.name)
+                    add(member.value)
+                }
+            }
+        }
+        add(self)
+        return String(hash, radix: 16)
+    }
 }
 
 private struct JSONParser {

@@ -12,6 +12,9 @@ struct ProtoParser {
         "string": .string, "bytes": .bytes,
     ]
 
+    /// Ends the name of the entry type that is generated for a `map` field. No declared type can have such a name.
+    static let entrySuffix = " entry"
+
     private var tokens: ArraySlice<String>
 
     static func parse(_ text: String) throws -> Google_Protobuf_FileDescriptorProto {
@@ -201,8 +204,7 @@ struct ProtoParser {
         entry.field.append(Self.field("value", 2, type: try name()))
         try expect(">")
         let name = try next()
-        // No declared type can have this name.
-        entry.name = "\(name) entry"
+        entry.name = name + Self.entrySuffix
         var field = Self.field(name, try number(), type: entry.name)
         field.label = .repeated
         try skip(past: ";")

@@ -1,5 +1,8 @@
 import SwiftProtobuf
 
+/// A valid payload that more than one message of its schema can explain.
+struct AmbiguousMessage: Error { var description: String }
+
 /// Converts a Protobuf message to JSON by the ProtoJSON mapping. It keeps the field names of the schema, writes the default values of
 /// fields without presence, and writes unknown fields as `"#NUMBER": [...]`.
 struct ProtoReader {
@@ -7,8 +10,29 @@ struct ProtoReader {
 
     let schema: ProtoSchema
 
-    func read(_ payload: ArraySlice<UInt8>, as type: Int, into json: inout JSONWriter) throws {
-        try message(type, [Occurrence(encoding: .delimited, bytes: payload)], depth: 0, &json)
+    /// Of several candidate types, it takes the one that has all fields of the payload.
+    ///
+    /// - Throws: also if the payload does not tell the candidates apart.
+    func read(_ payload: ArraySlice<UInt8>, asOneOf types: [Int], into json: inout JSONWriter) throws {
+        let parts = [Occurrence(encoding: .delimited, bytes: payload)]
+        if types.count == 1 { return try message(types[0], parts, depth: 0, &json) }
+        let numbers = Set(try ProtoFields(parts, &json).byNumber.keys)
+        var readings: [(type: Int, text: String)] = []
+        for type in types where numbers.isSubset(of: schema.messages[type].fields.map(\.number)) {
+            var trial = json
+            let outcome = Result { try message(type, parts, depth: 0, &trial) }
+            try json.charge(trial.work - json.work)
+            if case .success = outcome { readings.append((type, trial.text)) }
+        }
+        guard let first = readings.first else {
+            throw FormatError("it matches none of \(types.map { schema.messages[$0].name }.joined(separator: ", "))")
+        }
+        guard readings.allSatisfy({ $0.text == first.text }) else {
+            let choices = readings.map { "\(schema.messages[$0.type].name) \($0.text.prefix(200))" }.joined(separator: " or ")
+            throw AmbiguousMessage(
+                description: "it is ambiguous, because serializers number the messages after a map differently: \(choices)")
+        }
+        try message(first.type, parts, depth: 0, &json)
     }
 
     // MARK: - Messages

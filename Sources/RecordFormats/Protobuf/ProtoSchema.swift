@@ -34,6 +34,8 @@ struct ProtoSchema: Sendable {
 
     /// Bounds the bytes that are hashed to resolve type names. Each name may be looked up in every enclosing scope.
     private static let lookupBytesMax = 256 << 20
+    /// Each candidate for a record's message costs an attempt to decode it.
+    private static let candidatesMax = 32
 
     private(set) var messages: [Message] = []
     private(set) var types: [String: Kind] = [:]
@@ -120,23 +122,31 @@ struct ProtoSchema: Sendable {
     }
 
     /// Reads the message indexes of Confluent's wire format: the path from the top of the file to the record's message.
-    func message(at input: inout PayloadReader) throws -> Int {
+    ///
+    /// - Returns: the messages that the path may mean; at least one.
+    func candidates(at input: inout PayloadReader) throws -> [Int] {
         let count = try input.zigzag()
         guard count >= 0, count <= FormatLimits.depthMax else { throw FormatError("it claims to have \(count) message indexes") }
-        var (choices, found) = (roots, 0)
+        var (scopes, found) = ([roots], [Int]())
         // A count of 0 is short for the first message.
         for _ in 0..<max(1, count) {
             let index = count == 0 ? 0 : try input.zigzag()
-            guard choices.indices.contains(index) else { throw FormatError("the schema has no message at index \(index)") }
-            found = choices[index]
-            // A serializer that works from descriptors also counts the entries of maps, which the text does not declare.
-            if messages[found].isMapEntry {
-                let declared = choices.filter { !messages[$0].isMapEntry }
-                let shifted = index - (choices.count - declared.count)
-                if declared.indices.contains(shifted) { found = declared[shifted] }
-            }
-            choices = messages[found].nested
+            found = scopes.flatMap { candidates(at: index, among: $0) }
+            guard !found.isEmpty else { throw FormatError("the schema has no message at index \(index)") }
+            guard found.count <= Self.candidatesMax else { throw FormatError("its message indexes are ambiguous") }
+            scopes = found.map { messages[$0].nested }
         }
         return found
+    }
+
+    /// Some serializers count the entry types of maps, and others do not. A registry may also reorder the text, so any number of a
+    /// message's `map` fields may have preceded a nested message. A descriptor lists the entry types in their places.
+    private func candidates(at index: Int, among choices: [Int]) -> [Int] {
+        guard choices.indices.contains(index) else { return [] }
+        // The parser puts the generated entry types last.
+        let generated = choices.reversed().prefix { messages[$0].name.hasSuffix(ProtoParser.entrySuffix) }.count
+        if generated == 0, !messages[choices[index]].isMapEntry { return [choices[index]] }
+        let declared = choices.filter { !messages[$0].isMapEntry }
+        return Array(declared.prefix(index + 1).dropFirst(max(0, index - (choices.count - declared.count))))
     }
 }

@@ -37,7 +37,20 @@ enum CommandWords {
                 throw unknown(word, below: command, at: path, root: root)
             }
         }
-        return words + moved + rest
+        return words + moved + positional(rest, at: path.dropFirst())
+    }
+
+    /// Kafka's tools name the topic with `--topic` and the group with `--group`. Here they are arguments, so the flag is removed.
+    private static func positional(_ arguments: ArraySlice<String>, at path: ArraySlice<String>) -> [String] {
+        // `groups import` has a --group of its own.
+        guard path.count == 2, path.last != "import", let flag = path.first.flatMap({ ["topics": "--topic", "groups": "--group"][$0] })
+        else { return Array(arguments) }
+        var (rest, kept) = (arguments, [String]())
+        while rest.first != "--", let word = rest.popFirst() {
+            if word == flag, rest.first?.hasPrefix("-") == false { continue }
+            kept.append(word.hasPrefix(flag + "=") && !word.hasPrefix(flag + "=-") ? String(word.dropFirst(flag.count + 1)) : word)
+        }
+        return kept + rest
     }
 
     private static func names(of command: any ParsableCommand.Type) -> [String] { [command._commandName] + command.configuration.aliases }

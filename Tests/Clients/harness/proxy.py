@@ -23,6 +23,8 @@ class Exchange:
     sent: float
     answered: float | None = None
     group: str | None = None  # a heartbeat's
+    tail: bytes = b""
+    """The last bytes of the request."""
 
 
 class Frames:
@@ -106,7 +108,7 @@ class Proxy:
             r = Reader(frame)
             key, version, correlation = r.i16(), r.i16(), r.i32()
             client_id = r.string() or ""
-            made = Exchange(number, key, version, client_id, time.time())
+            made = Exchange(number, key, version, client_id, time.time(), tail=frame[-16:])
             waiting[correlation] = made
             self.exchanges.append(made)
             if key == HEARTBEAT:

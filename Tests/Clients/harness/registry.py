@@ -44,10 +44,11 @@ class Registry(http.server.ThreadingHTTPServer):
         self.entries.append(entry)
         return entry
 
-    def find(self, path: list[str]) -> dict[str, Any] | None:
-        for entry in self.entries:
+    def find(self, path: list[str], subject: str) -> dict[str, Any] | None:
+        """Of several contexts that have an id, the one with the subject wins."""
+        for entry in sorted(self.entries, key=lambda entry: entry["subject"].rpartition(":")[2] != subject):
             version = ["subjects", entry["subject"], "versions", str(entry["version"])]
-            if path in (["schemas", "ids", str(entry["id"])], ["schemas", "guids", entry["guid"]], version):
+            if path in (["schemas", "ids", str(entry["id"])], ["schemas", "guids", entry["guid"]], version, [*version[:3], "latest"]):
                 return {**entry, "schema": self.texts.get(entry["schema"], entry["schema"])}
         return None
 
@@ -67,7 +68,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(401, {"error_code": 401, "message": "Unauthorized"})
         elif not self.path.startswith("/api/"):
             self.reply(404, {})
-        elif entry := self.server.find(self.steps()):
+        elif entry := self.server.find(self.steps(), self.path.partition("?subject=")[2]):
             self.reply(200, entry)
         else:
             self.reply(404, {"error_code": 40403, "message": "Schema not found"})

@@ -37,8 +37,8 @@ struct ArchiveStatus: AsyncParsableCommand {
     ]
 
     func run() async throws {
-        let (accounts, enabled) = try await cluster.withClient { client in
-            (try await NodeAccount.all(from: client), try await TieredTopic.all(client))
+        let (accounts, enabled, nodes) = try await cluster.withClient { client in
+            (try await NodeAccount.all(from: client), try await TieredTopic.all(client), try await client.wholeCluster().brokers.count)
         }
         // In steps: as one expression this takes the compiler half a minute.
         var topics: [String: Line] = [:]
@@ -89,6 +89,7 @@ struct ArchiveStatus: AsyncParsableCommand {
             }
             for warning in warnings { Console.line(warning) }
         }
+        if accounts.count < nodes { throw KafkaClientError.invalid("the status covers only \(accounts.count) of \(nodes) nodes") }
         if !warnings.isEmpty { throw ExitCode(1) }
     }
 }

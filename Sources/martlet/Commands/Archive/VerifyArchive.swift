@@ -55,7 +55,8 @@ struct VerifyArchive: AsyncParsableCommand {
                     for line in lines { Console.line(line) }
                     problems += lines.count
                 }
-                Console.line("\(entry.topic.name.plain()): \(ByteSize.rounded(bytes)) in \(entry.topic.partitions) partitions read")
+                Console.line(
+                    "\(entry.topic.name.plain()): \(ByteSize.rounded(bytes)) in \(entry.topic.partitions.counting("partition")) read")
             }
             if problems > 0 { throw ArchiveProblem("objects are damaged or missing") }
         }

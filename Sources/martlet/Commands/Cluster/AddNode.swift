@@ -65,7 +65,8 @@ struct AddNode: AsyncParsableCommand {
             switch output {
             case .json: try Console.json(Result(node: node, partitionsMoved: moved))
             case .table:
-                Console.line("node \(node) is part of the cluster" + (spread ? " and has its share: \(moved) replicas moved to it" : ""))
+                Console.line(
+                    "node \(node) is part of the cluster" + (spread ? " and has its share: \(moved.counting("replica")) moved to it" : ""))
             }
         }
     }
@@ -159,7 +160,7 @@ struct AddNode: AsyncParsableCommand {
         let moves = targets.sorted { $0.key < $1.key }
         for first in stride(from: 0, to: moves.count, by: Self.movesMax) {
             let batch = Dictionary(uniqueKeysWithValues: moves[first..<min(first + Self.movesMax, moves.count)].map { ($0.key, $0.value) })
-            Console.note("\(moves.count - first) replicas left to move to node \(node)")
+            Console.note("\((moves.count - first).counting("replica")) left to move to node \(node)")
             try await client.moveReplicas(batch)
             try await ReassignmentProgress.wait(for: batch, client, timeout: cluster.timeout)
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import struct ClusterMetadata.NodeRemoval
 import enum ClusterMetadata.NodeState
+import ClusterTools
 import KafkaClient
 import KafkaProtocol
 
@@ -44,7 +45,7 @@ struct RemoveNode: AsyncParsableCommand {
             if dryRun {
                 guard isListed else { throw CommandRefusal("node \(node) is not part of the cluster") }
                 return try NodeChange(node: node, state: "removable").report(
-                    output, "node \(node) can be removed: \(replicas) replicas would move to other nodes")
+                    output, "node \(node) can be removed: \(replicas.counting("replica")) would move to other nodes")
             }
             try await markLeaving(client)
             let advice =

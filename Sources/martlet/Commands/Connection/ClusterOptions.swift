@@ -8,12 +8,13 @@ import NodeConfig
 struct ClusterOptions: ParsableArguments {
     /// The names of the options. Each takes a value.
     static let names: Set<String> = [
-        "-b", "--bootstrap", "--bootstrap-server", "--profile", "--command-config", "--tls-ca", "--tls-certificate", "--tls-key", "--user",
+        "-b", "--bootstrap", "--bootstrap-server", "--brokers", "--profile", "--command-config", "--tls-ca", "--tls-certificate",
+        "--tls-key", "--user",
         "--password-file", "--mechanism", "--timeout",
     ]
 
     @Option(
-        name: [.short, .long, .customLong("bootstrap-server")],
+        name: [.short, .long, .customLong("bootstrap-server"), .customLong("brokers")],
         help: ArgumentHelp(
             "Bootstrap servers, separated by commas; SSL://HOST:PORT for TLS. Default: $MARTLET_BOOTSTRAP, else the current profile, else "
                 + "127.0.0.1:9092.", valueName: "host:port"))
@@ -114,12 +115,19 @@ struct ClusterOptions: ParsableArguments {
     }
 
     /// The options for a command that opens its own connections, after a check of the bootstrap servers.
-    func checkedClient() async throws -> ClientOptions { try await withClient { $0.options } }
+    func checkedClient() async throws -> ClientOptions {
+        var options = try await withClient { $0.options }
+        // A benchmark opens thousands of connections at once.
+        options.handshakeTimeout = nil
+        return options
+    }
 
     /// Runs `body` with a client, which is closed afterwards.
     func withClient<Value>(_ body: (KafkaClient) async throws -> Value) async throws -> Value {
         let target = try choice().target()
-        let client = KafkaClient(bootstrap: target.addresses, options: try await settledClient())
+        var options = try await settledClient()
+        options.handshakeTimeout = options.connectTimeout
+        let client = KafkaClient(bootstrap: target.addresses, options: options)
         do {
             try await BootstrapCheck.run(client, bootstrap: target.addresses)
             let value = try await body(client)

@@ -95,6 +95,7 @@ struct DescribeGroups: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let ages = RecordAges(age ? .unlimited : .command)
+            var outages: [String] = []
             for group in try await client.describeGroups(names) {
                 guard group.exists else { throw await GroupMessages.notFound(group.id, client) }
                 let lags = membersOnly ? nil : try await GroupLag(of: group, ages: ages, client)
@@ -114,7 +115,9 @@ struct DescribeGroups: AsyncParsableCommand {
                 case .table: show(description)
                 }
                 if let lags { LagText.noteGaps(in: lags.ages) }
+                if let outage = lags?.outage { outages.append("the lag of \(group.id) is incomplete: \(outage)") }
             }
+            if !outages.isEmpty { throw KafkaClientError.invalid(outages.joined(separator: "\n")) }
         }
     }
 
@@ -152,14 +155,16 @@ struct DescribeGroups: AsyncParsableCommand {
             ["TOPIC", "PARTITION", "COMMITTED", "START", "END", "LAG"] + (age ? ["AGE"] : []) + ["CLIENT", "MEMBER"] + (age ? [] : ["AGE"]),
             partitions.map { row in
                 let lost = row.lost.map { " (\($0) lost)" } ?? ""
-                var cells = [row.topic, "\(row.partition)", number(row.committed), row.logEnd == nil ? "gone" : number(row.logStart)]
+                let start = row.unavailable == true ? "unavailable" : row.logEnd == nil ? "gone" : number(row.logStart)
+                var cells = [row.topic, "\(row.partition)", number(row.committed), start]
                 cells += [number(row.logEnd), LagText.records(row.lag, isEstimate: row.lagIsEstimate) + lost]
                 if age { cells.append(row.ageMs.map(RebalanceStory.span) ?? "-") }
                 cells += [text(row.client ?? ""), row.member ?? "-"]
                 if !age { cells.append(LagText.age(row.ageMs)) }
                 return cells
             })
-        if let lag = description.lag { Console.line("  total lag: \(lag)") }
+        let bound = partitions.contains { $0.unavailable == true } ? "at least " : ""
+        if let lag = description.lag { Console.line("  total lag: \(bound)\(lag)") }
         if description.lag ?? 0 > 0, description.ageMs != nil {
             Console.line("  oldest unread record: \(LagText.age(description.ageMs, isPartial: description.ageIsPartial))")
         }

@@ -41,7 +41,9 @@ struct ResetOffsets: AsyncParsableCommand {
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("To the first record at or after this time, such as 2026-11-22T10:00:00Z or -1h.", valueName: "time"))
+        help: ArgumentHelp(
+            "To the first record at or after this time, such as 2026-11-22T10:00:00Z or -1h. Without a zone, it is UTC.", valueName: "time")
+    )
     var toDatetime: String?
 
     @Option(
@@ -94,14 +96,14 @@ struct ResetOffsets: AsyncParsableCommand {
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         if let toOffset, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
         for case (let flag, let time?) in [("--to-datetime", toDatetime), ("--to-commit-of", toCommitOf)] {
-            guard case .timestamp? = StartPoint(argument: time) else {
+            guard case .timestamp? = StartPoint(datetime: time) else {
                 throw ValidationError("\(flag) \(time): expected a time such as 2026-11-22T10:00:00Z")
             }
         }
     }
 
     func run() async throws {
-        if let toCommitOf, case .timestamp(let time)? = StartPoint(argument: toCommitOf) { return try await rewind(to: time) }
+        if let toCommitOf, case .timestamp(let time)? = StartPoint(datetime: toCommitOf) { return try await rewind(to: time) }
         if let toGroup { return try await copy(from: toGroup) }
         let lines = try fromFile.map { try fileLines($0) } ?? []
         let target = try target(lines)
@@ -175,7 +177,7 @@ struct ResetOffsets: AsyncParsableCommand {
         if toLatest { return .latest }
         if let toOffset { return .offset(toOffset) }
         if let shiftBy { return .shift(shiftBy) }
-        if let toDatetime, case .timestamp(let time)? = StartPoint(argument: toDatetime) { return .time(time) }
+        if let toDatetime, case .timestamp(let time)? = StartPoint(datetime: toDatetime) { return .time(time) }
         if lines.isEmpty { throw ValidationError("no target was named") }
         return .each(Dictionary(lines.map { ($0.place, $0.offset) }) { _, last in last })
     }

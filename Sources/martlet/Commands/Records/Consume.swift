@@ -134,7 +134,8 @@ struct Consume: AsyncParsableCommand {
 
     func run() async throws {
         let (window, choice) = (try window(), try choice())
-        let printer = RecordPrinter(try layout(), max: max ?? count, decoding: try RecordDecoding(decoding))
+        let layout = try layout()
+        let printer = RecordPrinter(layout, max: max ?? count, decoding: try RecordDecoding(decoding, for: layout))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
         try await cluster.withClient { client in
@@ -143,30 +144,52 @@ struct Consume: AsyncParsableCommand {
             (options.recordsMax, options.fetchBytesMax, options.partitionBytesMax) = (.max, 8 << 20, 8 << 20)
             // As much as a node accepts by default.
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
+            options.toleratesOutages = true
             let places = try await choice.places(client)
             let watch = follows ? NewPartitionWatch(choice, known: places) : nil
-            if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, client) }
+            var lookup = try await lookup(for: places, client)
+            if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, &lookup) }
+            if follows, let outage = PartitionOutage(of: lookup) { Console.note("\(outage). Reading continues") }
+            let stalled: [TopicPartition]
             if let groupID {
                 options.start = try window.groupStart()
-                return try await GroupReader(client, group: groupID, options: options).read(places, following: watch, into: printer)
+                let ends = follows ? nil : try await lookup.offsets(of: .latest, in: places, committedOnly: options.readsCommitted)
+                stalled = try await GroupReader(client, group: groupID, options: options).read(
+                    places, to: ends, following: watch, into: printer)
+            } else {
+                let later = window.postponed(skippingOld: last != nil)
+                var ranges = try await window.ranges(in: places, &lookup, committedOnly: options.readsCommitted)
+                if let last { ranges = try await LastRecords(count: last, client: client, options: options).narrow(ranges) }
+                for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !follows && range.start > range.logEnd {
+                    Console.note("partition \(place) ends at \(range.logEnd), before \(range.start): nothing to read; --follow waits")
+                }
+                watch?.postpone(Array(lookup.unavailable.keys), from: later)
+                stalled = try await RangeReader(client, ranges, options: options).read(following: watch) { runs in
+                    try await printer.print(last == nil ? runs.flatMap(\.records) : LastRecords.inOrderOfTime(runs))
+                    return printer.left > 0
+                }
             }
-            var ranges = try await window.ranges(in: places, client, committedOnly: options.readsCommitted)
-            if let last { ranges = try await LastRecords(count: last, client: client, options: options).narrow(ranges) }
-            for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !follows && range.start > range.logEnd {
-                Console.note("partition \(place) ends at \(range.logEnd), before \(range.start): nothing to read; --follow waits")
-            }
-            try await RangeReader(client, ranges, options: options).read(following: watch) { runs in
-                try await printer.print(last == nil ? runs.flatMap(\.records) : LastRecords.inOrderOfTime(runs))
-                return printer.left > 0
-            }
+            // --max is satisfied by any records, but the newest ones may be in the missing partitions.
+            let outage = stalled.isEmpty ? PartitionOutage(of: lookup) : PartitionOutage(stalled + lookup.unavailable.keys)
+            if let outage, !follows, printer.left > 0 || last != nil { throw KafkaClientError.invalid("records may be missing: \(outage)") }
         }
         try printer.decoding.finish()
     }
 
-    private func noteOpenTransactions(in places: [TopicPartition], _ client: KafkaClient) async throws {
+    /// Sets the unavailable partitions aside. While all are unavailable there is nothing to print, so it waits until the timeout.
+    private func lookup(for places: [TopicPartition], _ client: KafkaClient) async throws -> AvailableOffsets {
+        try await client.retrying { () async throws(KafkaClientError) in
+            var lookup = AvailableOffsets(client)
+            let found = try await lookup.offsets(of: .latest, in: places)
+            if found.isEmpty, let error = places.first.flatMap({ lookup.unavailable[$0] }) { throw error }
+            return lookup
+        }
+    }
+
+    private func noteOpenTransactions(in places: [TopicPartition], _ lookup: inout AvailableOffsets) async throws {
         // In this order, a record that arrives between the two requests does not look like an open transaction.
-        let ends = try await client.offsets(of: .latest, in: places)
-        let stable = try await client.offsets(of: .latest, in: places, committedOnly: true)
+        let ends = try await lookup.offsets(of: .latest, in: places)
+        let stable = try await lookup.offsets(of: .latest, in: places, committedOnly: true)
         let open = stable.filter { $0.value < ends[$0.key] ?? 0 }.sorted { $0.key < $1.key }.map { "\($0.key) at offset \($0.value)" }
         if !open.isEmpty { Console.note("reading stops before an open transaction in \(open.abridged); --follow waits for its end") }
     }

@@ -14,7 +14,7 @@ struct Produce: AsyncParsableCommand {
             Every record is acknowledged before the command exits, unless you give --acks 0. With --acks all, the producer is \
             idempotent: a retry does not write a record twice. The key selects the partition as in Kafka's own clients. Lines \
             without a key that are read together go to one partition, which is chosen at random, and the next lines go to the next \
-            partition.
+            partition that has a leader.
 
             Separators may contain the escapes \\t, \\n, \\r, \\0, \\\\ and \\xNN.
 
@@ -46,7 +46,7 @@ struct Produce: AsyncParsableCommand {
 
     @Flag(help: "Send a record without a value for --key, or else for each line, which is taken as a key.") var tombstone = false
 
-    @Option(help: "lines, or json for what `martlet consume --output json` prints, with its partitions and timestamps.")
+    @Option(help: "lines, or json for what `martlet consume --output json`, `kcat -J` or rpk prints, with its partitions and timestamps.")
     var input: Input = .lines
 
     @Option(name: .shortAndLong, help: "The key of every record.") var key: String?
@@ -119,6 +119,9 @@ struct Produce: AsyncParsableCommand {
         let common = try common()
         // A mistyped file name must not create a topic, or leave half of the files sent.
         for file in files { try InputStreamFile.check(file) }
+        if files.contains("-") || files.isEmpty && values.isEmpty && !(tombstone && key != nil) {
+            try cluster.choice().target().requirePasswordFromElsewhere()
+        }
         try await cluster.withClient { client in
             let sender = RecordSender(client, codec: compression.codec, acks: acks, printsOffsets: output == .json)
             do {
@@ -187,6 +190,7 @@ struct Produce: AsyncParsableCommand {
             }
             for (topic, records) in topics { try await sender.send(records, to: topic) }
         }
+        for warning in try reader.finish() { Console.note(warning) }
     }
 }
 

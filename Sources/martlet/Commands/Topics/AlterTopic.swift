@@ -121,6 +121,8 @@ struct AlterTopic: AsyncParsableCommand {
         let increase = partitions.map { count in
             CreatePartitionsRequest.with { request in
                 request.validateOnly = true
+                // Kafka's controller lets a request with the default timeout of 0 expire at once.
+                request.timeoutMs = Int32((cluster.timeout * 1000).rounded(.up))
                 request.topics = [.with { ($0.name, $0.count, $0.assignments) = (name, count, nil) }]
             }
         }

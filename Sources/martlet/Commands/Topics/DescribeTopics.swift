@@ -49,14 +49,17 @@ struct DescribeTopics: AsyncParsableCommand {
         var partitions: [Partition]
         /// Nil if the server does not report them.
         var configs: [String: String?]?
+        /// See ``InheritedSettings``.
+        var inheritedConfigs: [String: String]?
     }
 
     func run() async throws {
         try await cluster.withClient { client in
+            var incomplete: [String] = []
             for name in names {
-                let topic = try await TopicLookup.existing(name, client)
+                let (topic, contents) = try await contents(of: name, waits: incomplete.isEmpty, client)
                 let configs = try await configs(of: name, client)
-                let contents = await TopicContents(of: [topic], client)
+                if !contents.problems.isEmpty { incomplete.append(name) }
                 for problem in contents.problems { Console.note("\(name): \(problem)") }
                 let description = Description(
                     topic: name, id: topic.id.isZero ? nil : "\(topic.id)", internal: topic.isInternal,
@@ -67,20 +70,36 @@ struct DescribeTopics: AsyncParsableCommand {
                             leaderEpoch: $0.leaderEpoch >= 0 ? $0.leaderEpoch : nil,
                             replicas: $0.replicas, inSync: $0.inSync, offline: $0.offline, error: $0.error.isNone ? nil : $0.error.name,
                             logStart: held?.start, logEnd: held?.end, bytes: held?.bytes, compaction: held?.compaction)
-                    }, configs: configs)
+                    }, configs: configs?.shown, inheritedConfigs: configs?.inherited)
                 switch output {
                 case .json: try Console.json(description)
                 case .table: show(description)
                 }
             }
+            guard incomplete.isEmpty else {
+                throw KafkaClientError.invalid("the offsets of \(incomplete.abridged) are incomplete; `martlet cluster status` shows why")
+            }
         }
     }
 
-    private func configs(of name: String, _ client: KafkaClient) async throws -> [String: String?]? {
+    /// - Parameter waits: whether to wait briefly for leaders that are being elected.
+    private func contents(of name: String, waits: Bool, _ client: KafkaClient) async throws -> (ClusterView.Topic, TopicContents) {
+        let deadline = ContinuousClock.now + AvailableOffsets.electionTime(client)
+        var isLast = !waits
+        while true {
+            let topic = try await TopicLookup.existing(name, client)
+            let contents = await TopicContents(of: [topic], client)
+            if contents.problems.isEmpty || isLast { return (topic, contents) }
+            try await Task.sleep(for: client.options.retryBackoff)
+            isLast = ContinuousClock.now >= deadline
+        }
+    }
+
+    private func configs(of name: String, _ client: KafkaClient) async throws -> (shown: [String: String?], inherited: [String: String])? {
         do throws(KafkaClientError) {
             let all = try await client.topicConfigs(name)
             let shown = all.filter { allConfigs || $0.configSource == ConfigSourceName.topic || ($0.configSource < 0 && !$0.isDefault) }
-            return Dictionary(shown.map { ($0.name, $0.value) }) { first, _ in first }
+            return (Dictionary(shown.map { ($0.name, $0.value) }) { first, _ in first }, InheritedSettings.among(all))
         } catch {
             guard case .unsupported = error else { throw error }
             return nil

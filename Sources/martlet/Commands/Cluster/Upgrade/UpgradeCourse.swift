@@ -1,3 +1,4 @@
+import ClusterTools
 /// The saved state of a rolling upgrade, so that it can be interrupted and resumed.
 struct UpgradeProgress: Codable, Equatable {
     /// The node whose turn has begun and not ended.
@@ -131,7 +132,7 @@ struct UpgradeCourse {
         if !isAloneAtFault {
             if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
             if let count = observation.leaderships[turn.node], count > 0 {
-                return wait("node \(turn.node) still leads \(count) partitions")
+                return wait("node \(turn.node) still leads \(count.counting("partition"))")
             }
         }
         formerRefusal = observation.refusal(of: turn.node)

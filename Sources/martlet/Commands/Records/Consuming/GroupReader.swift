@@ -20,8 +20,13 @@ final class GroupReader: Sendable {
         self.options = options
     }
 
-    /// - Parameter watch: if present, reading continues past the current ends, and includes new topics.
-    func read(_ places: [TopicPartition], following watch: NewPartitionWatch?, into printer: RecordPrinter) async throws {
+    /// - Parameters:
+    ///   - ends: where to stop; nil to read on. The reader does not wait for a partition that is missing here.
+    ///   - watch: finds new topics.
+    /// - Returns: the partitions that became unavailable before their end, and did not come back in time.
+    func read(
+        _ places: [TopicPartition], to ends: [TopicPartition: Int64]?, following watch: NewPartitionWatch?, into printer: RecordPrinter
+    ) async throws -> [TopicPartition] {
         // A closed pipe must not end the process before it has left the group.
         signal(SIGPIPE, SIG_IGN)
         let signals = Task {
@@ -29,7 +34,7 @@ final class GroupReader: Sendable {
             if !Task.isCancelled { isInterrupted.store(true, ordering: .relaxed) }
         }
         defer { signals.cancel() }
-        let ends = watch == nil ? try await client.offsets(of: .latest, in: places, committedOnly: options.readsCommitted) : nil
+        var unfinished: [TopicPartition] = []
         var topics = Set(places.map(\.topic))
         var consumer = try KafkaConsumer(client, group: group, topics: Array(topics), options: options)
         var committed: [TopicPartition: Int64] = [:]
@@ -43,7 +48,10 @@ final class GroupReader: Sendable {
                 for record in unprinted.reversed() { offsets[record.partition] = record.offset }
                 // A partition has no position for a moment after its offset was out of range.
                 let assigned = await consumer.assignment
-                isDone = printer.left == 0 || ends.map { ends in assigned.allSatisfy { offsets[$0] ?? -1 >= ends[$0] ?? 0 } } ?? false
+                let stalled = await consumer.stalled
+                watch?.note(stalled: stalled)
+                unfinished = assigned.filter { offsets[$0] ?? -1 < ends?[$0] ?? -1 }
+                isDone = printer.left == 0 || ends != nil && unfinished.allSatisfy(stalled.contains)
                 if offsets != committed, try await commit(offsets, consumer, isLast: isDone) { committed = offsets }
                 if isDone, assigned.count < places.count {
                     Console.note("\(places.count - assigned.count) of \(places.count) partitions belong to other members of group \(group)")
@@ -60,6 +68,7 @@ final class GroupReader: Sendable {
         }
         await consumer.close()
         if !isDone, watch == nil { throw ExitCode(130) }
+        return printer.left == 0 ? [] : unfinished
     }
 
     /// - Returns: false if the group has rebalanced. The member rejoins on its next poll.

@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 
 /// Finds the newest records of several partitions. Offsets alone cannot tell, because compaction and transactions leave gaps.
@@ -50,13 +51,14 @@ struct LastRecords {
             if unread.isEmpty { return tails }
             let step = unread.mapValues { ReadRange(start: max($0.start, $0.end - width), end: $0.end, logEnd: $0.logEnd) }
             var earlier: [TopicPartition: [Mark]] = [:]
-            try await RangeReader(client, step, options: options).read(following: nil) { runs in
+            let stalled = try await RangeReader(client, step, options: options).read(following: nil) { runs in
                 for run in runs {
                     let marks: [Mark] = run.records.suffix(count).map { ($0.offset, $0.timestamp) }
                     earlier[run.place] = Array(((earlier[run.place] ?? []) + marks).suffix(count))
                 }
                 return true
             }
+            if let outage = PartitionOutage(stalled) { throw outage }
             tails.merge(earlier) { later, earlier in Array((earlier + later).suffix(count)) }
             for (place, range) in step { unread[place]?.end = range.start }
             width = min(width, .max / 8) * 8

@@ -32,7 +32,9 @@ final class RangeReader {
     /// Passes the records to `take`, sorted by partition within each call, until the ranges end or `take` returns false.
     ///
     /// - Parameter watch: if present, reading continues past the ends, and includes new partitions.
-    func read(following watch: NewPartitionWatch?, _ take: ([Run]) async throws -> Bool) async throws {
+    /// - Returns: the partitions that became unavailable before their end, and did not come back in time.
+    func read(following watch: NewPartitionWatch?, _ take: ([Run]) async throws -> Bool) async throws -> [TopicPartition] {
+        var abandoned: [TopicPartition] = []
         do {
             while watch != nil || !unfinished.isEmpty {
                 var gathered: [TopicPartition: [ConsumerRecord]] = [:]
@@ -41,8 +43,11 @@ final class RangeReader {
                 do { try await gather(into: &gathered, follows: watch != nil) } catch { failure = error }
                 guard try await take(gathered.sorted { $0.key < $1.key }.map { Run(place: $0.key, records: $0.value) }) else { break }
                 if let failure { throw failure }
-                guard let new = try await watch?.newPartitions(client), !new.isEmpty else { continue }
-                add(try await ReadBounds(from: nil, until: nil).ranges(in: new, client, committedOnly: options.readsCommitted))
+                let stalled = await consumer?.stalled ?? []
+                watch?.note(stalled: stalled)
+                if watch == nil, unfinished.isSubset(of: stalled) { (abandoned, unfinished) = (unfinished.sorted(), []) }
+                guard let new = try await watch?.newRanges(client, committedOnly: options.readsCommitted), !new.isEmpty else { continue }
+                add(new)
                 await disconnect()
             }
         } catch {
@@ -50,6 +55,7 @@ final class RangeReader {
             throw error
         }
         await disconnect()
+        return abandoned
     }
 
     private func add(_ new: [TopicPartition: ReadRange]) {

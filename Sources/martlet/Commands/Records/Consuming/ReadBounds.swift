@@ -109,10 +109,20 @@ extension ReadBounds {
         }
     }
 
+    /// The bounds for a partition that can be read only later. Its end may have moved by then, so the present time stands for it.
+    func postponed(skippingOld: Bool) -> ReadBounds {
+        guard skippingOld || from == .point(.latest) else { return self }
+        return ReadBounds(from: .point(.timestamp(MachineClock().wallTime.milliseconds)), until: until)
+    }
+
+    /// Leaves out the partitions that are unavailable.
+    ///
     /// - Throws: if the window starts at an offset that has been deleted.
-    func ranges(in places: [TopicPartition], _ client: KafkaClient, committedOnly: Bool) async throws -> [TopicPartition: ReadRange] {
-        let starts = try await client.offsets(of: .earliest, in: places)
-        let ends = try await client.offsets(of: .latest, in: places, committedOnly: committedOnly)
+    func ranges(in places: [TopicPartition], _ lookup: inout AvailableOffsets, committedOnly: Bool) async throws -> [TopicPartition:
+        ReadRange]
+    {
+        let starts = try await lookup.offsets(of: .earliest, in: places)
+        let ends = try await lookup.offsets(of: .latest, in: places, committedOnly: committedOnly)
         func resolve(_ position: Position) async throws -> [TopicPartition: Int64] {
             switch position {
             case .point(.earliest): return starts
@@ -121,7 +131,7 @@ extension ReadBounds {
                 return try await resolve(.point(.timestamp(time)))
             case .point(.offset(let offset)): return ends.mapValues { _ in offset }
             case .point(.timestamp(let time)):
-                let found = try await client.offsets(of: .timestamp(time), in: places, committedOnly: committedOnly)
+                let found = try await lookup.offsets(of: .timestamp(time), in: places, committedOnly: committedOnly)
                 return ends.merging(found) { end, found in found < 0 ? end : found }
             case .afterStart(let count): return starts.merging(ends) { start, end in start + max(0, min(count, end - start)) }
             case .beforeEnd(let count): return starts.merging(ends) { start, end in max(start, end - count) }
@@ -129,7 +139,7 @@ extension ReadBounds {
         }
         let (firsts, lasts) = (try await resolve(from ?? .point(.earliest)), try await resolve(until ?? .point(.latest)))
         var ranges: [TopicPartition: ReadRange] = [:]
-        for place in places {
+        for place in places where lookup.unavailable[place] == nil {
             guard let logStart = starts[place], let logEnd = ends[place], let first = firsts[place], let last = lasts[place] else {
                 throw KafkaClientError.invalid("partition \(place) no longer exists")
             }

@@ -47,12 +47,16 @@ struct RecordDecoding {
     private let registry: SchemaRegistry?
     private let keyFormat: FieldFormat
     private let valueFormat: FieldFormat
+    private var addsJSON = false
     private var failures = 0
 
-    init(_ options: DecodingOptions) throws {
+    /// - Parameter layout: what it does not print is not decoded.
+    init(_ options: DecodingOptions, for layout: RecordPrinter.Layout = .json) throws {
         registry = try options.registry().map(SchemaRegistry.init)
         let standard: FieldFormat = options.schemaRegistry == nil ? .raw : .auto
-        (keyFormat, valueFormat) = (options.keyFormat ?? standard, options.valueFormat ?? standard)
+        keyFormat = layout.prints(.key) ? options.keyFormat ?? standard : .raw
+        valueFormat = layout.prints(.value) ? options.valueFormat ?? standard : .raw
+        if case .json = layout { addsJSON = true }
     }
 
     var isOff: Bool { keyFormat == .raw && valueFormat == .raw }
@@ -77,15 +81,17 @@ struct RecordDecoding {
             let field = bytes.withUnsafeReadableBytes({ EncodedField($0, as: format, isKey: isKey, header: header) })
         else { return }
         var schema: Result<RecordSchema, FormatError>?
-        if let id = field.schemaID {
-            schema = await registry?.schema(id) ?? .failure(FormatError("it seems to have schema \(id): pass --schema-registry"))
+        if let key = field.schemaKey(in: record.partition.topic) {
+            schema = await registry?.schema(key) ?? .failure(FormatError("it seems to have schema \(key.id): pass --schema-registry"))
         }
         var work = 0
         let text: String
         switch field.decoded(with: schema, work: &work) {
         case .success(let decoded):
             text = decoded.text
+            guard addsJSON else { break }
             printed.addedJSON += ",\"\(name)Decoded\":\(decoded.json)" + (decoded.schemaID.map { ",\"\(name)SchemaId\":\"\($0)\"" } ?? "")
+            if let hash = decoded.contentHash { printed.addedJSON += ",\"\(name)DecodedHash\":\"\(hash)\"" }
         case .failure(let error):
             let message = "the \(name) at offset \(record.offset) of \(record.partition) cannot be decoded: \(error)"
             if error.isOfRegistry { throw FormatError(message) }

@@ -50,6 +50,14 @@ final class RecordPrinter {
         case template(RecordTemplate)
         case text
         case json
+
+        func prints(_ field: RecordTemplate.Field) -> Bool {
+            switch self {
+            case .values: field == .value
+            case .template(let template): template.prints(field)
+            case .text, .json: true
+            }
+        }
     }
 
     /// How many more records may be printed.

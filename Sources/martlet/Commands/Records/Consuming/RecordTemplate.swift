@@ -6,7 +6,7 @@ import NIOCore
 
 /// A format string with the placeholders of kcat and rpk. Where they disagree (`%T`, and the length of null), it follows kcat.
 struct RecordTemplate {
-    private enum Field { case key, value }
+    enum Field { case key, value }
 
     private enum Form: String { case raw, hex, base64 }
 
@@ -33,6 +33,15 @@ struct RecordTemplate {
     init(keySeparator: String?, delimiter: String?) {
         let key: [Part] = keySeparator.map { [.bytes(.key, .raw), Self.literal($0.utf8)] } ?? []
         parts = key + [.bytes(.value, .raw), Self.literal((delimiter ?? "\n").utf8)]
+    }
+
+    func prints(_ wanted: Field) -> Bool {
+        parts.contains { part in
+            switch part {
+            case .bytes(let field, _), .length(let field, _): field == wanted
+            default: false
+            }
+        }
     }
 
     private static func literal(_ text: some Sequence<UInt8>) -> Part { .literal(ByteBuffer(bytes: EscapedBytes.read(text))) }

@@ -65,17 +65,42 @@ struct TopicChoice {
     }
 }
 
-/// Finds the partitions and matching topics that are created while `consume --follow` runs.
+/// Finds the partitions and matching topics that are created while `consume --follow` runs, and the partitions that come back.
 final class NewPartitionWatch {
     private static let interval: Duration = .seconds(3)
 
     private let choice: TopicChoice
     private var known: Set<TopicPartition>
+    /// The partitions that were unavailable at the start, and where to begin in them.
+    private var postponed = (places: Set<TopicPartition>(), bounds: ReadBounds(from: nil, until: nil))
+    private var stalled: Set<TopicPartition> = []
     private var checked = ContinuousClock.now
 
     init(_ choice: TopicChoice, known: [TopicPartition]) {
         self.choice = choice
         self.known = Set(known)
+    }
+
+    func postpone(_ places: [TopicPartition], from bounds: ReadBounds) {
+        postponed = (Set(places), bounds)
+        known.subtract(places)
+    }
+
+    /// Reports each outage of a partition once.
+    func note(stalled places: [TopicPartition]) {
+        if let outage = PartitionOutage(Set(places).subtracting(stalled)) { Console.note("\(outage). Reading continues") }
+        stalled = Set(places)
+    }
+
+    /// Returns the range of each new or postponed partition once, as soon as it is available.
+    func newRanges(_ client: KafkaClient, committedOnly: Bool) async throws -> [TopicPartition: ReadRange] {
+        let new = try await newPartitions(client)
+        var lookup = AvailableOffsets(client, patience: .zero)
+        let returned = try await postponed.bounds.ranges(in: new.filter(postponed.places.contains), &lookup, committedOnly: committedOnly)
+        let created = try await ReadBounds(from: nil, until: nil)
+            .ranges(in: new.filter { !postponed.places.contains($0) }, &lookup, committedOnly: committedOnly)
+        known.subtract(lookup.unavailable.keys)
+        return returned.merging(created) { $1 }
     }
 
     /// Returns each new partition once. It may be called often, because it asks the cluster only at intervals.

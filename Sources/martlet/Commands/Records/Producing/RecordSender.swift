@@ -9,8 +9,11 @@ import Platform
 final class RecordSender {
     private struct Target {
         var partitionCount: Int32
-        /// The partition for the next records without a key.
-        var turn: Int32
+        /// The partitions that had a leader at `checked`; never empty.
+        var available: [Int32]
+        var checked = ContinuousClock.now
+        /// Selects the partition for the next records without a key. It starts at random, or short runs would all write to the same one.
+        var turn = Int.random(in: 0..<1_000_000)
         var sent = 0
     }
 
@@ -20,6 +23,9 @@ final class RecordSender {
         /// Nil with acks 0.
         var offset: Int64?
     }
+
+    /// How long the loss or the return of a leader may go unnoticed.
+    private static let leadersAgeMax: Duration = .seconds(1)
 
     private let client: KafkaClient
     private let writer: BatchWriter
@@ -41,7 +47,7 @@ final class RecordSender {
         }
     }
 
-    /// Waits until the topic is ready, and checks that it has the partition. Lets the server auto-create it, if that is enabled.
+    /// Waits until the topic has a leader, and checks that it has the partition. Lets the server auto-create it, if that is enabled.
     func prepare(_ topic: String, partition: Int32?, advice: String = "") async throws {
         let count = try await target(topic).partitionCount
         guard let partition, !(0..<count).contains(partition) else { return }
@@ -52,10 +58,14 @@ final class RecordSender {
     func send(_ records: [ProducerRecord], to topic: String) async throws {
         if records.isEmpty { return }
         let target = try await target(topic)
-        targets[topic]?.turn = (target.turn + 1) % target.partitionCount
-        let byPartition = BatchWriter.byPartition(records, count: target.partitionCount, keyless: target.turn)
+        targets[topic]?.turn += 1
+        let keyless = target.available[target.turn % target.available.count]
+        let byPartition = BatchWriter.byPartition(records, count: target.partitionCount, keyless: keyless).sorted { $0.key < $1.key }
+        let available = Set(target.available)
         let now = MachineClock().wallTime.milliseconds
-        for (partition, records) in byPartition.sorted(by: { $0.key < $1.key }) {
+        // Partitions without a leader come last, so that the others do not wait for them.
+        for (partition, records) in byPartition.filter({ available.contains($0.key) }) + byPartition.filter({ !available.contains($0.key) })
+        {
             let place = TopicPartition(topic, partition)
             var rest = records[...]
             while !rest.isEmpty {
@@ -79,21 +89,26 @@ final class RecordSender {
     }
 
     private func target(_ topic: String) async throws -> Target {
-        if let target = targets[topic] { return target }
-        let count = Int32(clamping: try await readyTopic(topic).partitions.count)
-        // Start at a random partition, or short runs would all write to the same one.
-        let target = Target(partitionCount: count, turn: .random(in: 0..<count))
+        if let target = targets[topic], ContinuousClock.now - target.checked < Self.leadersAgeMax { return target }
+        let found = try await writableTopic(topic, creating: targets[topic] == nil)
+        var target = targets[topic] ?? Target(partitionCount: Int32(clamping: found.partitions.count), available: [])
+        (target.available, target.checked) = (found.keylessPartitions, .now)
         targets[topic] = target
         return target
     }
 
-    private func readyTopic(_ name: String) async throws -> ClusterView.Topic {
+    /// Waits until some partition has a leader.
+    private func writableTopic(_ name: String, creating: Bool) async throws -> ClusterView.Topic {
         let client = client
         let known = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: [name]) }.topic(name)
-        if let known, known.isReady { return known }
-        let wasMissing = known?.error == .unknownTopicOrPartition
-        _ = try await TopicLookup.existing(name, client, creating: true)
-        let topic = try await client.waitForTopic(name)
+        if let known, known.partitions.contains(where: { $0.leader >= 0 }) { return known }
+        let wasMissing = creating && known?.error == .unknownTopicOrPartition
+        _ = try await TopicLookup.existing(name, client, creating: creating)
+        let topic = try await client.retrying { () async throws(KafkaClientError) in
+            let topic = try await client.topic(name)
+            if topic.partitions.contains(where: { $0.leader >= 0 }) { return topic }
+            throw .refused(.leaderNotAvailable, about: "topic \(name)", detail: nil)
+        }
         if wasMissing { Console.note("topic \(name) did not exist, and was created automatically") }
         return topic
     }
