@@ -7,12 +7,14 @@ import random
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from harness.node import ROOT, Node, binary
+from harness.ports import free_port
+from harness.proxy import Proxy
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
@@ -319,3 +321,62 @@ def test_a_topic_that_is_not_there_is_neither_copied_nor_made(clusters: Clusters
     old, new = clusters
     assert "absent has 0 partitions in the old cluster" in copy(old, new, "absent", status=1)
     assert "absent" not in martlet(new, "topics", "list")
+
+
+def test_the_documented_pipeline_carries_inherited_retention_over(new_node: Callable[..., Node]) -> None:
+    old, new = new_node({"log.retention.hours": 2160}), new_node({"log.retention.bytes": 1000})
+    martlet(old, "cluster", "configure", "message.max.bytes=5000000")
+    martlet(old, "topics", "create", "ledger", "--config", "cleanup.policy=compact,delete")
+    pipeline = (ROOT / "docs/kafka/migration.md").read_text().partition("## Create the topics")[2].split("```")[1].removeprefix("sh")
+    variables = {"OLD": old.address, "NEW": new.address, "PATH": f"{os.path.dirname(os.path.abspath(binary()))}:{os.environ['PATH']}"}
+    subprocess.run(["bash", "-o", "pipefail", "-c", pipeline], env={**os.environ, **variables}, check=True, timeout=DEADLINE)
+    expected = {"cleanup.policy": "compact,delete", "max.message.bytes": "5000000", "retention.bytes": "-1", "retention.ms": "7776000000"}
+    assert json.loads(martlet(new, "topics", "describe", "ledger", "-o", "json"))["configs"] == expected
+
+
+def test_a_topic_that_would_lose_records_or_timestamps_is_refused(clusters: Clusters) -> None:
+    (old, new), topic = clusters, create(clusters, "message.timestamp.type=LogAppendTime")
+    martlet(new, "topics", "alter", topic, *"-c retention.ms=7d -c retention.bytes=1GiB -c cleanup.policy=compact,delete".split())
+    produce(old, topic, range(3))
+    said = copy(old, new, topic, status=1)
+    corrections = ["retention.ms=-1", "retention.bytes=-1", "cleanup.policy=delete", "message.timestamp.type=CreateTime"]
+    assert all(f"--config {setting}`" in said for setting in corrections) and stored(new, topic) == []
+    martlet(new, "topics", "alter", topic, "--config", corrections[-1])
+    copy(old, new, topic, "--accept-loss")
+    assert [record[-1][1] for record in stored(new, topic)] == [record[-1][1] for record in stored(old, topic)]
+
+
+def test_a_compressed_topic_stays_small_and_deleted_copies_are_reported(clusters: Clusters) -> None:
+    (old, new), topic = clusters, create(clusters, "retention.bytes=1GiB")
+    martlet(old, "produce", topic, "-p", "0", "-z", "zstd", stdin="".join(f"{'page view ' * 20}{n * 7919 % 10007}\n" for n in range(2000)))
+    copy(old, new, topic)
+    there, here = (json.loads(martlet(node, "topics", "describe", topic, "-o", "json"))["partitions"][0]["bytes"] for node in clusters)
+    assert here < 2 * there
+    delete(old, f"{topic}:0", 10)
+    delete(new, f"{topic}:0", 30)
+    assert "deleted the copies of offsets 10 to 29" in copy(old, new, topic, status=1)
+
+
+def test_a_partition_that_is_added_stops_a_following_copy(clusters: Clusters) -> None:
+    (old, new), topic = clusters, create(clusters)
+    produce(old, topic, range(3))
+    with subprocess.Popen([sys.executable, SCRIPT, old.address, new.address, topic, "--follow"], stderr=subprocess.PIPE, text=True) as process:
+        try:
+            until("the copy runs", lambda: len(stored(new, topic)) == 3, pause=0.3)
+            martlet(old, "topics", "alter", topic, "--partitions", "4")
+            martlet(old, "produce", topic, "-p", "3", "--value", "late")
+            assert f"alter {topic} --partitions 4" in process.communicate(timeout=DEADLINE)[1] and process.returncode == 1
+        finally:
+            process.kill()
+    martlet(new, "topics", "alter", topic, "--partitions", "4")
+    copy(old, new, topic)
+    assert martlet(new, "consume", f"{topic}:3") == "late\n"
+
+
+def test_requests_for_partitions_have_the_timeout_that_kafka_needs(new_node: Callable[..., Node]) -> None:
+    port, create_partitions = free_port(), 37
+    node = new_node({"advertised": f"127.0.0.1:{port}"})
+    with Proxy(port, node.port) as proxy:
+        martlet(node, "topics", "create", "t")
+        martlet(node, "topics", "alter", "t", "--partitions", "9")
+    assert [int.from_bytes(sent.tail[-6:-2]) for sent in proxy.exchanges if sent.key == create_partitions] == [30_000] * 2

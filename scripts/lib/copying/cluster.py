@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 import confluent_kafka as kafka
 from confluent_kafka import Consumer, IsolationLevel, KafkaError, KafkaException, Message, TopicPartition
-from confluent_kafka.admin import AdminClient, ConfigResource, OffsetSpec
+from confluent_kafka.admin import AdminClient, ConfigResource, OffsetSpec, TopicDescription
 
 PATIENCE = 300
 """For how many seconds a cluster may be unavailable before the script gives up."""
@@ -68,10 +68,12 @@ class Cluster:
         self.id: str = metadata.cluster_id or ""
         self.topics = metadata.topics
 
+    def describe(self, topics: list[str]) -> list[TopicDescription]:
+        return retrying(lambda: [future.result() for future in self.admin.describe_topics(kafka.TopicCollection(topics)).values()])
+
     def identify(self, topics: list[str]) -> dict[str, str]:
         """Topic ids tell a topic from an earlier one of the same name. Before Kafka 2.8, the cluster id has to do."""
-        found = retrying(lambda: [future.result() for future in self.admin.describe_topics(kafka.TopicCollection(topics)).values()])
-        ids = {topic.name: str(topic.topic_id).replace("+", "-").replace("/", "_") for topic in found}
+        ids = {topic.name: str(topic.topic_id).replace("+", "-").replace("/", "_") for topic in self.describe(topics)}
         return {topic: text if text.strip("A") else self.id for topic, text in ids.items()}
 
     def offsets(self, places: Iterable[Place], spec: OffsetSpec, isolation: IsolationLevel = IsolationLevel.READ_UNCOMMITTED) -> dict[Place, int]:
@@ -86,15 +88,21 @@ class Cluster:
 
         return retrying(ask)
 
-    def config(self, topic: str, key: str, assumed: str) -> str:
-        """A setting of the topic, or `assumed` if the user may not read it."""
+    def partition_counts(self, topics: list[str]) -> dict[str, int]:
+        return {topic.name: len(topic.partitions) for topic in self.describe(topics)}
+
+    def configs(self, topic: str) -> dict[str, str]:
+        """The topic's settings, including the inherited ones. Empty if the user may not read them."""
         resource = ConfigResource("topic", topic)
         try:
-            return retrying(lambda: self.admin.describe_configs([resource])[resource].result())[key].value
+            return {key: entry.value for key, entry in retrying(lambda: self.admin.describe_configs([resource])[resource].result()).items()}
         except KafkaException as error:
             if error.args[0].code() != KafkaError.TOPIC_AUTHORIZATION_FAILED:
                 raise
-            return assumed
+            return {}
+
+    def config(self, topic: str, key: str, assumed: str) -> str:
+        return self.configs(topic).get(key, assumed)
 
     def consumer(self, **fixed: object) -> Consumer:
         defaults = {"group.id": "martlet-copy", "receive.message.max.bytes": 2**31 - 1, "fetch.wait.max.ms": 100}

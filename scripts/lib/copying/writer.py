@@ -34,6 +34,8 @@ class Writer:
         self.limits = {topic: int(cluster.config(topic, "max.message.bytes", assumed="1000000")) - 100 for topic in topics}
         """The largest batch that each topic accepts, without the batch header."""
         defaults = {"linger.ms": 20, "message.max.bytes": 1_000_000_000, "batch.size": max(1, min(1_000_000, *self.limits.values()))}
+        # A consumer does not learn the original codec. Uncompressed copies could be many times larger, and exceed retention.bytes.
+        defaults |= {} if "compression.codec" in cluster.settings else {"compression.type": "gzip"}
         self.timeout_ms = int(cluster.settings.get("delivery.timeout.ms", cluster.settings.get("message.timeout.ms", 0))) or 10_000
         timeouts = {"message.timeout.ms": self.timeout_ms, "delivery.timeout.ms": self.timeout_ms}
         self.settings = {**defaults, **cluster.settings, **timeouts, "enable.idempotence": True, "enable.gapless.guarantee": True}
