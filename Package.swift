@@ -132,11 +132,12 @@ let package = Package(
                 "Replication", "ClusterMetadata", "Storage", "Gateway", "PeerCalls", bytes,
             ]),
         module("NetworkErrors", [bytes, nioPosix]),
+        module("NameResolution", [bytes, nioPosix]),
         module(
             "Platform",
             [
                 "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging, bytes,
-                nioPosix, deque,
+                nioPosix, deque, "NameResolution",
             ]),
         module(
             "ClientListeners",
@@ -145,11 +146,13 @@ let package = Package(
                 nioPosix, deque,
             ]),
         module("TransportSecurity", ["Environment", "COpenSSL", bytes, nioSSL, nioTLS, deque]),
-        module("HTTPFetch", ["Environment", "NetworkErrors", "TransportSecurity", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
+        module(
+            "HTTPFetch",
+            ["Environment", "NameResolution", "NetworkErrors", "TransportSecurity", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",
-            ["Environment", "NetworkErrors", "HTTPFetch", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf],
+            ["Environment", "NameResolution", "NetworkErrors", "HTTPFetch", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf],
             exclude: ["Messages/messages.proto"]),
         module(
             "Node",
@@ -176,7 +179,7 @@ let package = Package(
             "KafkaClient",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
-                "TransportSecurity", bytes, nioPosix,
+                "NameResolution", "TransportSecurity", bytes, nioPosix,
             ]),
         module(
             "Bench", ["Environment", "GroupAssignment", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
@@ -195,7 +198,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                nioHTTP1,
+                "NameResolution", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
@@ -210,7 +213,7 @@ let package = Package(
             [
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", bytes, logging, metrics, nioPosix,
+                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         executable(
             "martlet",
@@ -273,7 +276,10 @@ let package = Package(
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
             "AdminAPITests",
-            ["AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", logging, bytes, nioPosix, nioHTTP1, metrics]),
+            [
+                "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", logging, bytes, nioPosix, nioHTTP1,
+                metrics,
+            ]),
         tests("KafkaClientTests", ["KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, nioPosix]),
         tests("BenchTests", ["Bench", "KafkaClient", "KafkaRecords", bytes]),
         tests(
@@ -290,6 +296,7 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
             ]),
+        tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
         tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),
         tests(

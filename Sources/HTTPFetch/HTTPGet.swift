@@ -3,6 +3,7 @@ import Environment
 package import NIOCore
 package import NIOHTTP1
 import NIOPosix
+import NameResolution
 import NIOSSL
 import NetworkErrors
 package import TransportSecurity
@@ -74,6 +75,20 @@ package struct HTTPGet: Sendable {
             return loop.makeSucceededFuture(.failure(.other("the URL is invalid")))
         }
         let deadline = NIODeadline.now() + .nanoseconds(timeout.nanosecondsSaturating)
+        // The HTTP client accepts no resolver. Resolve first, so that a name without a response never blocks its queue of look-ups.
+        let resolver = HostResolver(host, on: loop)
+        let timer = loop.scheduleTask(deadline: min(deadline, .now() + connectTimeout)) { resolver.cancelQueries() }
+        return resolver.resolution.always { _ in timer.cancel() }
+            .flatMap { send(request, to: $0, until: deadline, on: loop) }
+            .recover { _ in .failure(.cannotConnect("the host name cannot be resolved")) }
+    }
+
+    private func send(
+        _ request: HTTPClient.Request, to resolution: HostResolver.Resolution, until deadline: NIODeadline, on loop: any EventLoop
+    ) -> EventLoopFuture<Result<Response, Failure>> {
+        var configuration = configuration
+        // Only one address can be passed on. While DNS works, the client resolves the name again and tries all of them.
+        if resolution.isStale { configuration.dnsOverride[host] = resolution.addresses.first?.ipAddress }
         let client = HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
         let collector = ResponseCollector(bytesMax: bytesMax)
         let response = client.execute(request: request, delegate: collector, deadline: deadline).futureResult.hop(to: loop)
@@ -143,7 +158,7 @@ package struct HTTPGet: Sendable {
             channel.eventLoop.makeCompletedFuture {
                 try tls.secure(channel, host: host, secured: { _ in refusal.succeed(nil) }, failed: { refusal.succeed($0) })
             }
-        }.connect(host: host, port: port)
+        }.connect(resolving: host, port: port, on: loop)
         connected.whenFailure { _ in refusal.succeed(nil) }
         refusal.futureResult.whenComplete { _ in
             timer.cancel()

@@ -4,6 +4,7 @@ package import KafkaClient
 import KafkaProtocol
 import NIOCore
 import NIOPosix
+import NameResolution
 import TransportSecurity
 
 /// A command's first request. A listener that expects another protocol just closes the connection, as a restarting node does. This check
@@ -103,8 +104,9 @@ package struct BootstrapCheck {
     /// Whether the server keeps a connection on which nothing is sent.
     private func staysOpen(_ address: BrokerAddress, for duration: Duration) async -> Bool {
         do {
-            let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                .connectTimeout(TimeAmount(options.connectTimeout)).connect(host: address.host, port: address.port).get()
+            let loop = MultiThreadedEventLoopGroup.singleton.next()
+            let channel = try await ClientBootstrap(group: loop)
+                .connectTimeout(TimeAmount(options.connectTimeout)).connect(resolving: address.host, port: address.port, on: loop).get()
             defer { channel.close(promise: nil) }
             try await Task.sleep(for: duration)
             return channel.isActive

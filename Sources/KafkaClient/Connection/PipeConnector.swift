@@ -2,6 +2,7 @@ public import NIOCore
 import KafkaMessages
 import KafkaProtocol
 import NIOPosix
+import NameResolution
 
 /// Opens a connection, requests the node's API versions, and authenticates.
 public enum PipeConnector {
@@ -24,7 +25,7 @@ public enum PipeConnector {
                     try channel.pipeline.syncOperations.addHandler(pipe)
                 }
             }
-            .connect(host: address.host, port: address.port)
+            .connect(resolving: address.host, port: address.port, on: loop)
             .flatMapErrorThrowing { throw KafkaClientError.cannotConnect(to: "\(address)", reason: ConnectFailure($0)) }
             .flatMap { channel in
                 channel.eventLoop.makeCompletedFuture {

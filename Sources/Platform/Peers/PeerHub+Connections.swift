@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import NIOPosix
+import NameResolution
 import NetworkErrors
 import PeerProtocol
 import Replication
@@ -79,7 +80,7 @@ extension PeerHub {
                     try secure?(channel, false, address.node)
                 }
             }
-            .connect(host: address.host, port: address.port)
+            .connect(resolving: address.host, port: address.port, on: loop)
             .assumeIsolated()
             .whenComplete { result in
                 switch result {

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOHTTP2
 import NIOPosix
+import NameResolution
 import NetworkErrors
 import SwiftProtobuf
 
@@ -41,7 +42,7 @@ final class BrokerConnection {
                         try channel.pipeline.syncOperations.addHandler(watch)
                     }
                 }
-                .connect(host: address.host, port: address.port)
+                .connect(resolving: address.host, port: address.port, on: loop)
                 .flatMapThrowing { try $0.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self).syncMultiplexer() }
                 .flatMapErrorThrowing { throw CallFailure("cannot connect: \(NetworkErrorText.cause($0))") }
                 .assumeIsolated().whenComplete { result in
