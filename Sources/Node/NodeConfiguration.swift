@@ -22,6 +22,8 @@ package struct NodeConfiguration: Sendable {
     /// Created if the cluster has no SCRAM user.
     package var firstUsers: [FirstUser] = []
     package var limits = Limits()
+    /// How long a node must have been connected before this one returns leaderships to it.
+    package var leaderReturnDelay = Duration.zero
     /// The version of the program, which `martlet cluster status` shows.
     package var release = ""
     /// The feature levels that this node supports. Only tests change them.

@@ -24,7 +24,7 @@ struct Martlet: AsyncParsableCommand {
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self,
             Produce.self, Consume.self,
-            BenchCommand.self,
+            BenchCommand.self, KubernetesLabel.self,
             Dump.self, Simulate.self, ProfileCommand.self, VersionCommand.self,
         ])
 

@@ -17,9 +17,11 @@ import Testing
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
         #expect(await node.ask("/ready").status == 503)
         #expect(await node.ask("/ready?partial").status == 503)
+        #expect(await node.ask("/ready?in-sync").status == 503)
         node.router.letsClientsIn()
         #expect(await node.ask("/ready") == (200, "ready\n"))
         #expect(await node.ask("/ready?partial") == (200, "ready\n"))
+        #expect(await node.ask("/ready?in-sync") == (200, "ready\n"))
         #expect(await node.ask("/live") == (200, "all 2 cores are responsive\n"))
         node.router.stops()
         #expect(await node.ask("/ready") == (503, "not ready: this node is stopping\n"))

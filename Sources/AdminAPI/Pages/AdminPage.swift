@@ -21,6 +21,7 @@ enum AdminPage: String {
         /live                200 while the event loops are responsive
         /ready               200 while the node is ready for clients; otherwise 503 with the reason
         /ready?partial       the same, but Raft groups without a leader do not count
+        /ready?in-sync       like partial, and the node's replicas have caught up, so another node may stop
         /metrics             metrics in the Prometheus format
         /status              the cluster as this node sees it
         /debug/groups/NAME   a consumer group as its coordinator sees it

@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import Node
 import Platform
 import Synchronization
 
@@ -39,6 +40,17 @@ extension AdminRouter {
         return .text(.serviceUnavailable, "not ready: \(reason)")
     }
 
+    /// 200 if the node serves clients and another node may stop, otherwise 503 with the reason.
+    /// - Parameter retries: the first check only polls the leaders, so a failure is checked again before it is reported.
+    func checkInSync(retries: Int = 3, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
+        let partial = readiness(needsLeaders: false)
+        guard partial.status == .ok else { return reply(partial) }
+        guard case .serving(_, _, let check) = stage else { return reply(readiness(needsLeaders: false)) }
+        guard let reason = check.obstacle() else { return reply(partial) }
+        guard retries > 0 else { return reply(.text(.serviceUnavailable, "not ready: \(reason)")) }
+        loop.scheduleTask(in: TimeAmount(InSyncCheck.interval)) { self.checkInSync(retries: retries - 1, reply) }
+    }
+
     /// Why the node is not ready for clients; nil if it is ready.
     var obstacle: String? { findObstacle(needsLeaders: true) }
 
@@ -46,7 +58,7 @@ extension AdminRouter {
         switch stage {
         case .starting: "this node is looking for its cluster, or loading its data from disk"
         case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
-        case .serving(let node, _): node.obstacle(needsLeaders: needsLeaders)
+        case .serving(let node, _, _): node.obstacle(needsLeaders: needsLeaders)
         case .stopping: "this node is stopping"
         }
     }

@@ -56,6 +56,7 @@ extension AdminRouter {
         switch page {
         case .overview: reply(.text(.ok, AdminPage.list))
         case .live: checkLife(reply)
+        case .ready where request.query == "in-sync": checkInSync(reply)
         case .ready: reply(readiness(needsLeaders: request.query != "partial"))
         case .metrics: scrape(reply)
         case .status: showStatus(reply)

@@ -11,13 +11,13 @@ final class AdminRouter: Sendable {
         case starting
         case opened(Node, EventLoopCores)
         /// The node accepts clients.
-        case serving(Node, EventLoopCores)
+        case serving(Node, EventLoopCores, InSyncCheck)
         case stopping(Node, EventLoopCores)
 
         var running: (node: Node, cores: EventLoopCores)? {
             switch self {
             case .starting: nil
-            case .opened(let node, let cores), .serving(let node, let cores), .stopping(let node, let cores): (node, cores)
+            case .opened(let node, let cores), .serving(let node, let cores, _), .stopping(let node, let cores): (node, cores)
             }
         }
     }
@@ -55,7 +55,7 @@ final class AdminRouter: Sendable {
 
     func runs(_ node: Node, on cores: EventLoopCores) { state.withLock { $0 = .opened(node, cores) } }
 
-    func letsClientsIn() { state.withLock { if case .opened(let node, let cores) = $0 { $0 = .serving(node, cores) } } }
+    func letsClientsIn() { state.withLock { if case .opened(let node, let cores) = $0 { $0 = .serving(node, cores, InSyncCheck(node)) } } }
 
     func stops() { state.withLock { stage in if let (node, cores) = stage.running { stage = .stopping(node, cores) } } }
 }

@@ -35,6 +35,7 @@ final class ReplicaSteering: CoreService {
     private let sliceSize: Int
     private var agenda: SteeringAgenda
     private var laggingReplicas = LaggingReplicaAnnouncer()
+    private var returnDelay: ReturnDelay
     private var next: Instant
     /// Those of the last round.
     private var circumstances: Circumstances?
@@ -51,6 +52,7 @@ final class ReplicaSteering: CoreService {
         self.movedReplicas = movedReplicas
         sliceSize = max(1, context.node.configuration.limits.raft.groupsPerTurn)
         agenda = SteeringAgenda(sliceSize: sliceSize)
+        returnDelay = ReturnDelay(context.node.configuration.leaderReturnDelay)
         next = now
     }
 
@@ -65,9 +67,13 @@ final class ReplicaSteering: CoreService {
             resigning == nil
         else { return nil }
         for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
+        for group in context.replication.newlyLed where returnDelay.isEnabled {
+            if let preferred = wantedMembers(of: group, image)?.leader { returnDelay.restart(for: preferred, at: now) }
+        }
         let isPresenceNew = circumstances?.presenceVersion != context.replication.presenceVersion
         if hasTakenOverDegradedGroup { reportTakeovers(image, at: now) }
         guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
+        returnDelay.note(living: context.node.nodes.living, at: now)
         let renewed = renewedNodes(image)
         let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)
         steer(controlGroups + agenda.takeSlice(), image, renewed: renewed, onlyReports: false)
@@ -131,6 +137,7 @@ final class ReplicaSteering: CoreService {
     private func steer(_ groups: [RaftGroupID], _ image: MetadataImage, renewed: Set<NodeID>, onlyReports: Bool) {
         let replication = context.replication
         let living = context.node.nodes.living
+        let now = context.environment.clock.now
         var arrived: [RaftGroupID: [NodeID]] = [:]
         for group in groups {
             replication.forgetLacking(of: group)
@@ -140,7 +147,9 @@ final class ReplicaSteering: CoreService {
             guard let wanted = wantedMembers(of: group, image) else { continue }
             replication.look(for: wanted.voters, of: group, renewed: renewed)
             guard !onlyReports, handOversLeft > 0 else { continue }
-            switch replication.steer(group, toward: wanted, renewed: renewed) {
+            var target = wanted
+            if let leader = wanted.leader, returnDelay.holdsBack(leader, at: now) { target.leader = nil }
+            switch replication.steer(group, toward: target, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOversLeft -= 1
             case .arrived where image.moves[group] != nil: arrived[group] = wanted.voters.map(\.node)

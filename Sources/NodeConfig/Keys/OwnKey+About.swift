@@ -149,6 +149,11 @@ extension OwnKey {
             About(
                 "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256",
                 "The number of event loops, each with its own thread.")
+        case .leaderReturnDelay:
+            About(
+                "milliseconds", "0", allowed: "0 to 3600000",
+                "How long a restarted node waits for its leaderships. If restarts change IP addresses, set it above the clients' DNS cache time, on all nodes."
+            )
         case .featureLevelMax:
             About(
                 "level", "the newest that this release supports", allowed: "a number, not below the cluster's current level",

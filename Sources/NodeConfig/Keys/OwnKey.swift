@@ -37,6 +37,7 @@ package enum OwnKey: String, CaseIterable {
     case queueBroker = "seaweedmq.broker"
     case queueFiler = "seaweedmq.filer"
     case cores
+    case leaderReturnDelay = "leader-return-delay-ms"
     case featureLevelMax = "feature-level-max"
     case acceptDataLoss = "accept-data-loss"
     case joinOnly = "join-only"

@@ -128,6 +128,11 @@ package struct ServeOptions {
         case .cores:
             guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             cores = count
+        case .leaderReturnDelay:
+            guard let delay = Int(value), (0...3_600_000).contains(delay) else {
+                throw ConfigurationError(setting, allowed: key.about.allowed)
+            }
+            node.leaderReturnDelay = .milliseconds(delay)
         case .featureLevelMax:
             let known = FeatureLevel.known
             guard let level = Int16(value).map(FeatureLevel.init), level >= known.lowerBound else {

@@ -1,4 +1,5 @@
 import Environment
+import NameResolution
 import Node
 import PeerCalls
 import TransportSecurity
@@ -12,6 +13,8 @@ struct AddressCheck {
     private static let pause: Duration = .seconds(3)
     /// This many attempts in a row must fail before an error is logged. The attempts rotate through the other nodes.
     private static let looks = 3
+    /// A host name may lead to the node's former address for this long, so the attempts continue. Common DNS caches keep it for 30 s.
+    private static let dnsCacheTime: Duration = .seconds(60)
     /// How long another node may take to probe all addresses.
     private static let patience: Duration = .seconds(30)
 
@@ -56,7 +59,9 @@ struct AddressCheck {
         guard !addresses.isEmpty else { return }
         var failure: AddressVerdict?
         var look = 0
-        while look < Self.looks {
+        let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }
+        let earliestError = ContinuousClock.now + (usesDNS ? max(Self.dnsCacheTime, node.configuration.leaderReturnDelay) : .zero)
+        while look < Self.looks || ContinuousClock.now < earliestError {
             do { try await Task.sleep(for: Self.pause) } catch { return }
             let living = node.nodes.living
             guard !living.isEmpty else { continue }

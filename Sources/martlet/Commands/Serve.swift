@@ -70,6 +70,7 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.queueBroker)) var seaweedmqBroker: String?
     @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
     @Option(help: .about(.cores)) var cores: String?
+    @Option(help: .about(.leaderReturnDelay)) var leaderReturnDelayMs: String?
     @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
     @Flag(help: ArgumentHelp(OwnKey.ephemeral.about.documentation)) var ephemeral = false
     @Flag(help: ArgumentHelp(OwnKey.acceptDataLoss.about.documentation)) var acceptDataLoss = false
@@ -98,7 +99,7 @@ struct Serve: AsyncParsableCommand {
             (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
             (.archiveAddressing, archiveAddressing), (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption),
-            (.archiveKMSKey, archiveKmsKey),
+            (.archiveKMSKey, archiveKmsKey), (.leaderReturnDelay, leaderReturnDelayMs),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
             (.acceptDataLoss, acceptDataLoss ? "true" : nil), (.joinOnly, joinOnly ? "true" : nil),
             (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),

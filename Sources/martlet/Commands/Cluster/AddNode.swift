@@ -25,6 +25,8 @@ struct AddNode: AsyncParsableCommand {
 
     @Flag(name: .customLong("print"), help: "Only print how to start the node.") var printsOnly = false
 
+    @Flag(help: "Only allow a decommissioned node to join again, and do not wait for it.") var admitOnly = false
+
     @Flag(inversion: .prefixedNo, help: "Move replicas of existing partitions to it.") var spread = true
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
@@ -60,6 +62,7 @@ struct AddNode: AsyncParsableCommand {
                 return Console.line(settings.command)
             }
             try await admit(client)
+            if admitOnly { return try NodeChange(node: node, state: "admitted").report(output, "node \(node) may join the cluster") }
             try await awaitNode(client, settings)
             let moved = spread ? try await spread(client) : 0
             switch output {

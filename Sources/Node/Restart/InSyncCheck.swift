@@ -1,0 +1,119 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import PeerCalls
+import Replication
+import Synchronization
+
+/// Decides whether this node does its part of the replication, so that an orchestrator may stop another node. Thread-safe.
+///
+/// Orchestrators also route clients by the result. After the node has caught up once, the failure of other nodes therefore never fails the
+/// check. It does no work unless it is called.
+package final class InSyncCheck: Sendable {
+    /// The shortest time between two polls of the leaders.
+    package static let interval: Duration = .milliseconds(100)
+    /// After this long, a poll that lacks a response is repeated.
+    private static let pollTimeMax: Duration = .seconds(2)
+    /// The Raft groups in one poll. The others follow in later polls.
+    private static let pollSizeMax = 2048
+
+    private struct Assignment {
+        var group: RaftGroupID
+        var replicas: [NodeID]
+        var leader: NodeID?
+        /// The replicas that the leader reports as out of sync.
+        var lagging: [NodeID]
+    }
+
+    private struct State {
+        /// Nil when all replicas have caught up.
+        var progress: CatchUpProgress?
+        var polledAt: Instant?
+        var awaited: Set<NodeID> = []
+        var cancellations: [@Sendable () -> Void] = []
+    }
+
+    private let node: Node
+    private let servingSince: Instant
+    private let state: Mutex<State>
+
+    /// Create it when the node begins to accept clients.
+    package init(_ node: Node) {
+        self.node = node
+        servingSince = node.environment.clock.now
+        state = Mutex(State(progress: CatchUpProgress(of: node.identity.voter)))
+    }
+
+    /// Why no other node should stop now; nil if one may. Until the node has caught up, a call also polls the leaders for the next call.
+    package func obstacle() -> String? {
+        let (image, now) = (node.gateway.metadata.current, node.environment.clock.now)
+        guard image.nodes.count > 1 || node.founders.count > 1 else { return nil }
+        let assignments = assignments(in: image)
+        let presence = node.nodes.presence(seenBy: node.configuration.id)
+        if let obstacle = catchUpObstacle(assignments, presence, at: now) { return obstacle }
+        guard now - servingSince >= node.configuration.leaderReturnDelay else {
+            return "this node has caught up, but clients may not know its address yet (leader-return-delay-ms)"
+        }
+        // One node that fails the check is enough to stop an orchestrator. Under overload all nodes may lag, and must stay in service.
+        guard image.nodes.keys.allSatisfy({ presence.isHere($0) }), assignments.flatMap(\.lagging).min() == node.configuration.id else {
+            return nil
+        }
+        return "replicas on this node are out of sync: see `martlet cluster status`"
+    }
+
+    private func catchUpObstacle(_ assignments: [Assignment], _ presence: Presence, at now: Instant) -> String? {
+        guard let caughtUp = state.withLock({ $0.progress?.caughtUp }) else { return nil }
+        guard node.hasCaughtUp else { return "this node has not reached a majority of the metadata quorum since it started" }
+        let pending = assignments.filter { $0.replicas.contains(node.configuration.id) && !caughtUp.contains($0.group) }
+        if pending.isEmpty { state.withLock { $0.progress = nil } } else { poll(pending, at: now) }
+        // A Raft group that waits for other nodes must not keep this one out of service. Those nodes fail their own checks.
+        let lagging = pending.filter { $0.leader != nil || !presence.lacksMajority($0.replicas) }
+        return lagging.map(\.group).min().map {
+            "\(lagging.count) replicas on this node have not caught up, including that of Raft group \($0): see `martlet cluster status`"
+        }
+    }
+
+    /// All replicated Raft groups. The new replicas of a reassignment are left out, because the old ones vote until those have caught up.
+    private func assignments(in image: MetadataImage) -> [Assignment] {
+        var placed: [(group: RaftGroupID, replicas: [NodeID])] = [(.metadata, image.shards?.replicas ?? [])]
+        for shards in image.coordinators { for group in shards.groups { placed.append((group, shards.replicas)) } }
+        for topic in image.topics.values { for partition in topic.partitions { placed.append((partition.group, partition.replicas)) } }
+        placed.removeAll { $0.replicas.count < 2 }
+        let sync = node.gateway.sync.view
+        return zip(placed, node.gateway.leaders.leaders(of: placed.map(\.group))).map { place, leader in
+            let replicas = image.moves[place.group].map { before in place.replicas.filter { before.contains($0) } } ?? place.replicas
+            let lagging = leader.map { sync.lacking(place.group, ledBy: $0.node) } ?? []
+            return Assignment(
+                group: place.group, replicas: replicas, leader: leader?.node, lagging: lagging.filter { replicas.contains($0) })
+        }
+    }
+
+    /// Requests the state of Raft groups from their leaders, and from this node.
+    private func poll(_ pending: [Assignment], at now: Instant) {
+        let own = node.configuration.id
+        let slice = pending.filter { $0.leader != nil }.sorted { $0.group < $1.group }.prefix(Self.pollSizeMax)
+        let nodes = Set(slice.compactMap(\.leader)).union([own])
+        let earlier: [@Sendable () -> Void]? = state.withLock { state in
+            if let last = state.polledAt, now - last < (state.awaited.isEmpty ? Self.interval : Self.pollTimeMax) { return nil }
+            (state.polledAt, state.awaited) = (now, nodes)
+            return exchange(&state.cancellations, with: [])
+        }
+        guard let earlier else { return }
+        for cancel in earlier { cancel() }
+        let lagging = Set(slice.filter { $0.lagging.contains(own) }.map(\.group))
+        for peer in nodes.sorted() {
+            let led = Set(slice.filter { $0.leader == peer }.map(\.group))
+            let call = MemberReportsCall(groups: peer == own ? slice.map(\.group) : led.sorted())
+            let cancel = node.peerClient.send(call, to: peer) { [self] reports in
+                state.withLock { state in
+                    state.awaited.remove(peer)
+                    for report in reports ?? [] {
+                        if led.contains(report.group) { state.progress?.note(leader: report) }
+                        if peer == own { state.progress?.note(own: report, isLagging: lagging.contains(report.group)) }
+                    }
+                }
+            }
+            state.withLock { $0.cancellations.append(cancel) }
+        }
+    }
+}

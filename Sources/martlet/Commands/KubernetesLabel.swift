@@ -1,0 +1,47 @@
+import ArgumentParser
+import Foundation
+import HTTPFetch
+import TransportSecurity
+
+/// The Helm chart sets racks with it. Before Kubernetes 1.35, a pod can learn its zone only from the API.
+struct KubernetesLabel: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "kubernetes-label", abstract: "Print a label of a Kubernetes node, or nothing if it lacks the label.",
+        discussion: """
+            EXAMPLES
+              martlet kubernetes-label worker-1 topology.kubernetes.io/zone --host kubernetes.default.svc --port 443 --credentials /api
+            """,
+        shouldDisplay: false)
+
+    @Argument(help: "The Kubernetes node's name.") var machine: String
+    @Argument(help: "The label's key.") var label: String
+    @Option(help: "The API server's host.") var host: String
+    @Option(help: "The API server's port.") var port: UInt16
+    @Option(help: "The directory with a service account's token and ca.crt.") var credentials: String
+
+    private struct Resource: Decodable {
+        struct Metadata: Decodable {
+            var labels: [String: String]?
+        }
+
+        var metadata: Metadata
+    }
+
+    func run() async throws {
+        let token = try String(contentsOfFile: "\(credentials)/token", encoding: .utf8).trimmingCharacters(in: .whitespacesAndNewlines)
+        let tls = try TLSDialler(authorities: "\(credentials)/ca.crt")
+        var request = HTTPGet("/api/v1/nodes/\(machine)", host: host, port: Int(port), tls: tls, timeout: .seconds(20))
+        request.headers.add(name: "Authorization", value: "Bearer \(token)")
+        let response: HTTPGet.Response
+        do throws(HTTPGet.Failure) {
+            response = try await request.send()
+            guard response.status == 200 else { throw .other("status \(response.status): \(response.text)") }
+        } catch {
+            throw HTTPGet.Failure.other("cannot get Kubernetes node \(machine): \(error). To do without racks, set rack.enabled=false")
+        }
+        guard let value = try JSONDecoder().decode(Resource.self, from: Data(response.text.utf8)).metadata.labels?[label] else {
+            return Console.note("Kubernetes node \(machine) has no label \(label)")
+        }
+        Console.line(value)
+    }
+}
