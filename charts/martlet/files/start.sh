@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+# Starts a node with the settings that differ between pods.
+set -eu
+id=${POD##*-}
+if [ "$id" -ge "$(cat /etc/martlet/chart/replicas)" ]; then
+    echo "node $id has no Service and no certificate: add nodes with helm upgrade --set replicas=N, not with kubectl scale" >&2
+    exit 1
+fi
+host=$POD.$NAMESPACE.svc
+advertised=INTERNAL://$host:9092
+if [ -n "${EXTERNAL_HOST:-}" ]; then
+    advertised=$advertised,EXTERNAL://$(echo "$EXTERNAL_HOST" | sed "s/{id}/$id/g"):$((EXTERNAL_PORT + EXTERNAL_PORT_STEP * (id + 1)))
+fi
+set -- --node-id "$id" --advertised "$advertised" --peer-advertised "$host:9094"
+if [ -s /tmp/rack ]; then set -- "$@" --set "broker.rack=$(cat /tmp/rack)"; fi
+# The first three nodes bootstrap the cluster.
+if [ "$id" -ge 3 ]; then set -- "$@" --join-only; fi
+exec martlet serve "$@"

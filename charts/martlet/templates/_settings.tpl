@@ -1,0 +1,44 @@
+{{/* The settings that follow from the values. None depends on replicas, so scaling restarts no node. */}}
+{{- define "martlet.ownSettings" -}}
+{{- $protocol := include "martlet.protocol" . -}}
+data-dir: /var/lib/martlet/data
+peers:
+  {{- range until 3 }}
+  - {{ . }}@{{ include "martlet.name" $ }}-{{ . }}.{{ $.Release.Namespace }}.svc:9094
+  {{- end }}
+peer-listen: 0.0.0.0:9094
+admin-listen: 0.0.0.0:9095
+admin.token-file: /etc/martlet/admin/token
+tls.certificate: /etc/martlet/tls/tls.crt
+tls.key: /etc/martlet/tls/tls.key
+tls.ca: /etc/martlet/tls/ca.crt
+listen: INTERNAL://0.0.0.0:9092{{ if ne .Values.external.mode "none" }},EXTERNAL://0.0.0.0:9096{{ end }}
+listener.security.protocol.map: INTERNAL:{{ $protocol }},EXTERNAL:{{ $protocol }}
+{{- if eq .Values.external.mode "single" }}
+single.address.listeners: EXTERNAL
+{{- end }}
+{{- if .Values.auth.enabled }}
+authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users: {{ list "User:admin" (get .Values.config "super.users") | compact | join ";" | quote }}
+first-user.name: admin
+first-user.password-file: /etc/martlet/admin/password
+{{- end }}
+{{- if .Values.tieredStorage.url }}
+archive: {{ quote .Values.tieredStorage.url }}
+{{- range $key, $value := pick .Values.tieredStorage "endpoint" "region" "credentials" }}
+{{- if $value }}
+archive.{{ $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "martlet.settings" -}}
+{{- $own := include "martlet.ownSettings" . | fromYaml }}
+{{- range keys (omit .Values.config "super.users") }}
+  {{- if or (hasKey $own .) (has . (list "node.id" "broker.id" "advertised" "advertised.listeners" "listeners" "log.dirs" "peer-advertised")) }}
+    {{- fail (printf "config: remove %s, which the chart sets" .) }}
+  {{- end }}
+{{- end }}
+{{- merge $own .Values.config | toYaml }}
+{{- end }}

@@ -1,0 +1,41 @@
+{{- /* The rules that the schema cannot explain well. This file renders nothing. */}}
+{{- $name := include "martlet.name" . }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,47}$" $name) }}
+  {{- fail (printf "choose another release name: %s must begin with a letter, and have no dot and at most 48 characters" $name) }}
+{{- end }}
+{{- with .Values.tls }}
+  {{- if eq (eq .source "secret") (empty .existingSecret) }}{{ fail "set tls.source=secret and tls.existingSecret together" }}{{ end }}
+  {{- if eq (eq .source "cert-manager") (empty .issuerRef.name) }}{{ fail "set tls.source=cert-manager and tls.issuerRef.name together" }}{{ end }}
+{{- end }}
+{{- if and .Values.auth.users (not .Values.auth.enabled) }}{{ fail "auth.users needs auth.enabled=true" }}{{ end }}
+{{- if and .Values.monitoring.alerts (not .Values.monitoring.podMonitor) }}{{ fail "monitoring.alerts needs monitoring.podMonitor=true" }}{{ end }}
+{{- with .Values.external }}
+  {{- if ne .mode "none" }}
+    {{- if not .host }}{{ fail "set external.host to the name that clients dial" }}{{ end }}
+    {{- if not (or $.Values.auth.enabled .allowAnonymous) }}
+      {{- fail "anybody who reaches the external Service would have full access: set auth.enabled=true, or external.allowAnonymous=true" }}
+    {{- end }}
+    {{- if and (eq .mode "single") (contains "{id}" .host) }}{{ fail "{id} in external.host needs external.mode=perNode" }}{{ end }}
+    {{- if and (eq .mode "perNode") (ne .type "NodePort") (not (contains "{id}" .host)) }}
+      {{- fail "each node needs its own external.host, such as kafka-{id}.example.com" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with .Values.tieredStorage }}
+  {{- if and .url (eq .credentials "keys") (not .existingSecret) }}{{ fail "tieredStorage.credentials=keys needs tieredStorage.existingSecret" }}{{ end }}
+{{- end }}
+
+{{- /* A rolling update begins with the last pod, and does not check the earlier ones. Without a ready majority, it is too late to refuse. */}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and $running (not .Values.allowOutage) (ge (dig "status" "readyReplicas" 0 $running | int) 2) }}
+  {{- range until (sub (min $running.spec.replicas .Values.replicas) 1 | int) }}
+    {{- $pod := printf "%s-%d" $name . }}
+    {{- $isReady := false }}
+    {{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+      {{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
+    {{- end }}
+    {{- if not $isReady }}
+      {{- fail (printf "pod %s is not ready, so restarting another one would cause an outage: wait for it, or set allowOutage=true" $pod) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

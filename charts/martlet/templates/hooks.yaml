@@ -1,0 +1,37 @@
+# If this Job fails, Helm changes nothing. It therefore never stops a node that still has replicas.
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "martlet.metadata" (list . "-prepare") | nindent 2 }}
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- include "martlet.labels" . | nindent 8 }}
+    spec: {{- include "martlet.scriptPod" (list . "prepare") | nindent 6 }}
+{{- if or .Values.auth.users (and .Values.rebalance (gt (int .Values.replicas) 3)) }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "martlet.metadata" (list . "-configure") | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  # Without --wait, the nodes may still be restarting.
+  backoffLimit: 4
+  template:
+    metadata:
+      labels: {{- include "martlet.labels" . | nindent 8 }}
+    spec: {{- include "martlet.scriptPod" (list . "configure") | nindent 6 }}
+{{- end }}
+---
+apiVersion: v1
+kind: Pod
+metadata: {{- include "martlet.metadata" (list . "-test") | nindent 2 }}
+  annotations: { helm.sh/hook: test }
+spec: {{- include "martlet.scriptPod" (list . "test") | nindent 2 }}

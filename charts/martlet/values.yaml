@@ -1,0 +1,129 @@
+# docs/operate/kubernetes.md describes the common tasks. values.schema.json rejects unknown and invalid values.
+
+# At least 3. Change it with `helm upgrade`: `kubectl scale` neither adds nor decommissions nodes.
+replicas: 3
+# Whether each upgrade moves replicas to the nodes after the first three, until they have their share.
+rebalance: true
+# Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
+allowOutage: false
+
+image:
+  # Required. Martlet is in no public registry, so push the image to your own.
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# Settings of docs/reference/configuration.md. A change causes a rolling restart.
+config:
+  # Time for Services, load balancers and clients to find a restarted pod.
+  leader-return-delay-ms: 10000
+
+# Kubernetes does not let these change later. To grow the volumes, edit their claims.
+storage:
+  size: 20Gi
+  # Default: the cluster's default class.
+  className: ""
+
+# A node uses a quarter of its memory limit for records.
+resources:
+  requests: { cpu: 500m, memory: 2Gi }
+  limits: { memory: 2Gi }
+# For the Jobs, the test and the init container.
+jobResources:
+  requests: { cpu: 50m, memory: 64Mi }
+  limits: { memory: 512Mi }
+
+# Each is required or preferred.
+spread:
+  machines: required
+  zones: preferred
+
+rack:
+  # Sets broker.rack from a label of the pod's machine. This creates a ClusterRole that may get Nodes.
+  enabled: true
+  label: topology.kubernetes.io/zone
+
+tls:
+  # generated: the chart keeps a CA in a Secret, and every upgrade renews the nodes' certificate.
+  # secret: existingSecret has tls.crt, tls.key and ca.crt.
+  # cert-manager: issuerRef names an issuer that provides ca.crt.
+  source: generated
+  existingSecret: ""
+  issuerRef: {}
+  # The lifetime of the nodes' certificate.
+  days: 730
+  extraNames: []
+
+auth:
+  # Requires SCRAM authentication and ACLs. The super user is admin.
+  enabled: false
+  # An upgrade deletes the users and ACLs that you remove from this list, and leaves all others alone.
+  users: []
+  # - name: billing
+  #   passwordSecret: { name: billing, key: password }
+  #   acls:
+  #     - { topic: orders, allow: [read, write] }
+  #     - { group: billing-, prefixed: true, allow: [read] }
+  #     - { transactionalId: billing, allow: [write] }
+  #     - { cluster: true, deny: [alter] }
+
+admin:
+  # A Secret with the keys `token`, for the admin port, and `password`, the first password of admin. Default: generated.
+  existingSecret: ""
+
+external:
+  # none. single: one Service, and each node forwards requests. perNode: one Service for each node, and one to bootstrap from.
+  mode: none
+  # The name or IPv4 address that clients dial. With perNode, {id} stands for the node's id, and for "bootstrap".
+  host: ""
+  # LoadBalancer, NodePort or ClusterIP.
+  type: LoadBalancer
+  # With NodePort, this is the node port, and perNode gives node N the port + 1 + N.
+  port: 9096
+  # For the Services. {id} is replaced as in host.
+  annotations: {}
+  sourceRanges: []
+  # Allows external access without auth.enabled.
+  allowAnonymous: false
+
+tieredStorage:
+  # s3://BUCKET/PREFIX enables it for topics with remote.storage.enable=true.
+  url: ""
+  endpoint: ""
+  region: ""
+  # keys, web-identity, container or instance.
+  credentials: keys
+  # For keys: a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+
+# Resources of the Prometheus operator.
+monitoring:
+  podMonitor: false
+  alerts: false
+  interval: 30s
+  # The labels by which your Prometheus selects them.
+  labels: {}
+
+# On OpenShift, set the three ids to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+clusterDomain: cluster.local
+terminationGracePeriodSeconds: 60
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+podLabels: {}
+serviceAccountAnnotations: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
