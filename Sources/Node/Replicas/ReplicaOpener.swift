@@ -78,6 +78,10 @@ final class ReplicaOpener {
         if journaled.isForgotten, mark.index == .zero, !isNewcomer { hardState.term = max(hardState.term, firstTerm) }
         // The snapshot has a newer term than any that this member has seen, so the member has not voted in that term.
         if hardState.term < mark.term { hardState = HardState(term: mark.term, vote: nil) }
+        // The term and the vote may have been in a lost journal segment. The quarantine keeps the replica from voting twice.
+        if history.loss(of: group) == .proven, let last = entries.last, hardState.term < last.term {
+            hardState = HardState(term: last.term, vote: nil)
+        }
         // A newcomer must not follow a leader from before its last removal.
         if isNewcomer, let heard = context.gateway.shared.leaders.lastTerm(of: group), heard > hardState.term {
             hardState = HardState(term: heard, vote: nil)
