@@ -29,6 +29,16 @@ struct TopicOperationTests {
         if case .failure(let error) = outcome(topic, in: image) { error.kind } else { nil }
     }
 
+    @Test(arguments: [(Int32(3), Int16(1)), (3, 2), (3, 3), (5, 1), (5, 2), (5, 3), (5, 4)])
+    func newPartitionsHaveALiveMajorityWhileNodesAreDown(nodes: Int32, factor: Int16) throws {
+        var topic = Self.topic("t", 20, factor)
+        topic.offlineNodes = nodes == 3 ? [NodeID(2)] : [NodeID(2), NodeID(3)]
+        for partition in try outcome(topic, in: Self.image(nodes: nodes, racks: ["a", "b", "c"])).get().partitions {
+            let replicas = Set(partition.replicas)
+            #expect(replicas.count == Int(factor) && replicas.subtracting(topic.offlineNodes).count > replicas.count / 2)
+        }
+    }
+
     @Test("a topic that cannot be is refused for what is wrong with it")
     func refusals() {
         #expect(kind(Self.topic("")) == .invalidTopicName)

@@ -35,6 +35,8 @@ struct CreatePartitionsHandler: RequestHandler {
             PartitionIncrease(
                 topic: topic.name, count: topic.count, assignments: topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } })
         }
+        let offline = cluster.offlineNodes
+        for index in wanted.indices { wanted[index].offlineNodes = offline }
         let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }

@@ -7,6 +7,8 @@ package struct PartitionIncrease: Sendable {
     package var count: Int32
     /// The replicas of each new partition; nil: placed by ``ReplicaPlacement``.
     package var assignments: [[NodeID]]?
+    /// The nodes that were down at the time of the request.
+    package var offlineNodes: Set<NodeID> = []
 
     package init(topic: String, count: Int32, assignments: [[NodeID]]?) {
         self.topic = topic
@@ -67,7 +69,7 @@ extension MetadataImage {
             for assignment in assignments { try check(assignment, count: factor) }
             replicas = assignments
         } else {
-            replicas = try place(added, replicationFactor: factor)
+            replicas = try place(added, replicationFactor: factor, offline: increase.offlineNodes)
         }
         partitionsLeft -= added
         let partitions = replicas.enumerated().map { PartitionRecord(group: group(after: $0.offset), replicas: $0.element) }

@@ -77,11 +77,11 @@ extension MetadataImage {
         let count = Int(topic.partitions == -1 ? defaults.partitions : topic.partitions)
         let factor = Int(topic.replicationFactor == -1 ? defaults.replicationFactor : topic.replicationFactor)
         guard count <= partitionsLeft else { throw tooMany(count, limits) }
-        return try place(count, replicationFactor: factor)
+        return try place(count, replicationFactor: factor, offline: topic.offlineNodes)
     }
 
     /// Replicas for `count` new partitions.
-    func place(_ count: Int, replicationFactor: Int) throws(OperationError) -> [[NodeID]] {
+    func place(_ count: Int, replicationFactor: Int, offline: Set<NodeID>) throws(OperationError) -> [[NodeID]] {
         // A single replica leads, so it goes to a node that all clients can use.
         let usable = replicationFactor == 1 ? nodesForReplicas.filter { servesAllClients($0.id) } : []
         let placement = ReplicaPlacement(usable.isEmpty ? nodesForReplicas : usable)
@@ -93,7 +93,7 @@ extension MetadataImage {
         }
         // Continuing from the number of partitions created so far spreads small topics as evenly as large ones.
         let first = Int(nextGroup.rawValue - RaftGroupID.firstPartition.rawValue)
-        return (0..<count).map { placement.replicas(replicationFactor, position: first + $0) }
+        return (0..<count).map { placement.replicas(replicationFactor, position: first + $0, offline: offline) }
     }
 
     private func assigned(_ topic: TopicCreation) throws(OperationError) -> [[NodeID]] {

@@ -23,8 +23,21 @@ package struct ReplicaPlacement: Sendable {
     ///
     /// After each full round, the followers shift one place further from their leader. The load of a failed node then spreads over all
     /// other nodes.
+    /// - Parameter offline: these nodes are replaced, but only as far as the partition needs that to elect a leader.
     /// - Returns: empty if there are fewer nodes than `count`.
-    package func replicas(_ count: Int, position: Int) -> [NodeID] {
+    package func replicas(_ count: Int, position: Int, offline: Set<NodeID> = []) -> [NodeID] {
+        var chosen = striped(count, position: position)
+        guard !offline.isEmpty else { return chosen }
+        for spare in striped(round.count, position: position).dropFirst(count) where !offline.contains(spare) {
+            guard chosen.count(where: offline.contains) > (count - 1) / 2, let index = chosen.firstIndex(where: offline.contains) else {
+                break
+            }
+            chosen[index] = spare
+        }
+        return chosen
+    }
+
+    private func striped(_ count: Int, position: Int) -> [NodeID] {
         guard count > 0, count <= round.count else { return [] }
         let leader = position % round.count
         let others = round.count - 1

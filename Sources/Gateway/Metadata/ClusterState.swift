@@ -60,6 +60,7 @@ package final class ClusterState {
 
     /// A snapshot of which other nodes this node hears from.
     package var presence: Presence { shared.nodes.presence(seenBy: shared.node) }
+    package var offlineNodes: Set<NodeID> { Set(metadata.nodes.keys).subtracting(presence.living).subtracting([shared.node]) }
 
     /// Whether this node is in a minority, and nodes that it does not hear from may have elected leaders among these replicas. It cannot
     /// know such leaders. Nodes that have stopped lead nothing, so the last running node is not cut off.

@@ -26,8 +26,11 @@ package final class TopicCreator {
     ) {
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
         let hasArchive = shared.environment.archive != nil
+        let offline = cluster.offlineNodes
+        var wanted = wanted
+        for index in wanted.indices { wanted[index].offlineNodes = offline }
         controllerClient.perform(
-            { image in
+            { [wanted] image in
                 let defaults = image.topicDefaults(node: node, staticConfigs: statics, hasArchive: hasArchive)
                 return image.createTopics(wanted, defaults: defaults, limits: limits, validateOnly: validateOnly)
             }, done: done)
