@@ -51,6 +51,8 @@ public struct ConsumerRecord: Hashable, Sendable {
     public var key: ByteBuffer?
     public var value: ByteBuffer?
     public var headers: [RecordHeader]
+    /// Whether the broker set the timestamp.
+    package var hasLogAppendTime = false
 
     /// The value decoded as UTF-8. Invalid bytes become U+FFFD.
     public var text: String? { value.map { String(buffer: $0) } }

@@ -29,6 +29,9 @@ struct Martlet: AsyncParsableCommand {
         ])
 
     static func main() async {
+        if let script = KafkaScripts.script(at: CommandLine.arguments[0]) {
+            exit(withError: ExitCode(await script.main(Array(CommandLine.arguments.dropFirst()))))
+        }
         do {
             var command = try await asyncParseAsRoot(try CommandWords.arranged(Array(CommandLine.arguments.dropFirst()), for: self))
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }

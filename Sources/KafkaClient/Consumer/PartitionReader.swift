@@ -49,7 +49,7 @@ struct PartitionReader {
                         ready.append(
                             ConsumerRecord(
                                 partition: partition, offset: record.offset, timestamp: record.timestamp, key: record.key,
-                                value: record.value, headers: record.headers))
+                                value: record.value, headers: record.headers, hasLogAppendTime: header.timestampType == .logAppendTime))
                     }
                 }
                 fetchOffset = max(fetchOffset, header.nextOffset)

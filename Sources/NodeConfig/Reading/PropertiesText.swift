@@ -1,8 +1,8 @@
 /// The format of Java's properties files, such as Kafka's `server.properties`: lines of KEY=VALUE.
-enum PropertiesText {
-    struct Entry: Equatable {
-        var key: String
-        var value: String
+package enum PropertiesText {
+    package struct Entry: Equatable {
+        package var key: String
+        package var value: String
         /// The line on which the entry begins, counted from 1.
         var line: Int
     }
@@ -19,7 +19,7 @@ enum PropertiesText {
     }
 
     /// The entries in order. If a key is there more than once, its last value counts, as in Java.
-    static func entries(_ text: String) -> [Entry] {
+    package static func entries(_ text: String) -> [Entry] {
         var entries: [Entry] = []
         var places: [String: Int] = [:]
         var logical = ""
@@ -53,7 +53,7 @@ enum PropertiesText {
     }
 
     /// An entry as a line, with its line break.
-    static func line(_ key: String, _ value: String) -> String {
+    package static func line(_ key: String, _ value: String) -> String {
         let escapes: [Unicode.Scalar: String] = ["\\": "\\\\", "\n": "\\n", "\r": "\\r"]
         return "\(key)=\(value.hasPrefix(" ") ? "\\" : "")\(value.unicodeScalars.map { escapes[$0] ?? String($0) }.joined())\n"
     }
