@@ -1,4 +1,4 @@
-# A Martlet node, built from the sources: one static program, and a shell for whoever has to look inside. scripts/package makes the same image
+# A Martlet node, built from the sources: one static program, a shell, and front ends for Kafka's scripts. scripts/package makes the same image
 # without Docker.
 #
 #   docker build -f docker/Dockerfile -t martlet .
@@ -8,7 +8,7 @@ FROM swift:6.3-bookworm AS build
 # The scripts would install these themselves, but again after each change of the sources.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends busybox-static ca-certificates libexpat1-dev libicu-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev \
-        libyaml-0-2 libzstd-dev pkg-config zlib1g-dev \
+        libyaml-0-2 libzstd-dev netcat-openbsd pkg-config zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /martlet
 COPY . .
@@ -17,8 +17,7 @@ RUN --mount=type=cache,target=/martlet/.build,sharing=locked \
     MARTLET_CACHE=/martlet/.build/cache scripts/build martlet \
     && cp .build/bin/martlet /tmp/martlet \
     && if [ -d .git ]; then mkdir -p .git/objects .git/refs && packaging/stamp /tmp/martlet "$(git rev-parse --short=12 HEAD)"; fi \
-    && packaging/image-root /tmp/martlet /out \
-    && install -d /home/martlet
+    && packaging/image-root /tmp/martlet /out
 
 
 # Makes certificates for the nodes of compose.yaml.
@@ -36,9 +35,8 @@ ENTRYPOINT ["/martlet/scripts/certs", "/tls"]
 
 FROM scratch
 COPY --from=build /out /
-COPY --from=build --chown=10001:10001 /home/martlet /var/lib/martlet
 # packaging/image.json says the same as the lines below.
-ENV PATH=/usr/local/bin:/bin MARTLET_CONFIG=/etc/martlet/martlet.yaml
+ENV PATH=/usr/local/bin:/bin MARTLET_CONFIG=/etc/martlet/martlet.yaml MARTLET_CONTAINER_DEFAULTS=/usr/share/martlet/container.yaml
 # By number: Kubernetes checks that it is not root.
 USER 10001
 # Data is in ./martlet-data, as everywhere.
@@ -46,5 +44,5 @@ WORKDIR /var/lib/martlet
 VOLUME /var/lib/martlet
 EXPOSE 9092
 HEALTHCHECK --interval=3s --timeout=5s --start-period=60s CMD ["martlet", "health"]
-ENTRYPOINT ["martlet"]
+ENTRYPOINT ["/usr/libexec/martlet/entrypoint"]
 CMD ["serve"]

@@ -21,6 +21,7 @@
 #   MARTLET_BIND                   the address on which ports are published (default: 127.0.0.1; use 0.0.0.0 to accept remote clients)
 #   MARTLET_HOST                   the name or address advertised to clients outside Docker (default: 127.0.0.1)
 #   MARTLET_PORT_1, _2, _3         the published ports, which are also advertised to clients
+#   MARTLET_FEATURE_LEVEL_MAX      keeps a rollback possible after an upgrade (docs/operate/upgrade.md)
 #   PROMETHEUS_PORT, GRAFANA_PORT  default: 9090 and 3000
 
 name: martlet
@@ -49,6 +50,7 @@ x-settings: &settings
   # For Prometheus. The port is not published. Containers on this network can use it without a token.
   MARTLET_ADMIN_LISTEN: 0.0.0.0:9095
   MARTLET_ADMIN_SECURITY: open
+  MARTLET_FEATURE_LEVEL_MAX: ${MARTLET_FEATURE_LEVEL_MAX:-}
 
 services:
   certs:

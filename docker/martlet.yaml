@@ -1,5 +1,5 @@
 # The configuration of a node in a container. Flags and environment variables (MARTLET_LISTEN, MARTLET_SET_num_partitions, ...) override this file.
-# You can also mount your own file over it.
+# You can also mount your own file over it. The two addresses below then still apply, unless `listen` is set.
 
 # Defaults that every other setting overrides, including the KAFKA_* variables of the Apache, Confluent and Bitnami images.
 image:

@@ -119,6 +119,19 @@ final class KafkaImageTests {
         #expect(upgraded.node.id == NodeID(1) && upgraded.node.settings["default.replication.factor"] == nil)
     }
 
+    @Test(arguments: [("num.partitions: 2", "0.0.0.0:9092 127.0.0.1:9092"), ("listen: 0.0.0.0:7", "0.0.0.0:7 here:7")])
+    func aMountedFileKeepsTheImagesAddressesUnlessItHasAListener(text: String, expected: String) throws {
+        try FileManager.default.moveItem(atPath: root + "/martlet.yaml", toPath: root + "/container.yaml")
+        try write(text, to: "/martlet.yaml")
+        #expect(addresses(try options("MARTLET_CONTAINER_DEFAULTS=\(root)/container.yaml")) == ["PLAINTEXT \(expected)"])
+    }
+
+    @Test func bitnamisMountedJaasFileEnablesPlain() throws {
+        try write("KafkaServer { \(Self.plainModule) user_a=\"b\"; };", to: "/opt/bitnami/kafka/config/kafka_jaas.conf")
+        let read = try options("KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092")
+        #expect(try accepts(read, on: "SASL_PLAINTEXT", "a", "b") && !accepts(read, on: "SASL_PLAINTEXT", "a", "c"))
+    }
+
     @Test func aJaasFileWithASystemPropertyIsRejected() throws {
         try write("KafkaServer { \(Self.plainModule) user_a=\"${secret}\"; };", to: "/jaas.conf")
         let file = "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN\nKAFKA_OPTS=-Djava.security.auth.login.config=\(root)/jaas.conf"
@@ -281,6 +294,7 @@ final class KafkaImageTests {
     @Test(
         arguments: [
             ("/var/lib/kafka/data", "/var/lib/kafka/data"), ("/bitnami", "/bitnami/kafka/data"), ("/bitnami/kafka/config", nil),
+            ("/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs"), ("/tmp/kafka-logs", "/tmp/kafka-logs"), ("/tmp", nil),
         ] as [(String, String?)])
     func theDataIsOnTheMountedVolume(mount: String, directory: String?) throws {
         try write("1 0 0:1 / / rw - overlay overlay rw\n2 1 8:1 /volumes/x \(mount) rw - ext4 /dev/sda rw\n", to: "/proc/self/mountinfo")

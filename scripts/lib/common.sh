@@ -51,6 +51,10 @@ need_packages() {
 # shellcheck disable=SC2034
 STATIC_LIBRARIES=(libc6-dev libstdc++6 libexpat1-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev libzstd-dev zlib1g-dev)
 
+# The system packages whose files packaging/image-root copies into the container image, apart from those that every system has.
+# shellcheck disable=SC2034
+IMAGE_PACKAGES=(busybox-static ca-certificates netcat-openbsd)
+
 # SwiftPM's options for the optimised build. Debug information slows the compiler, and the static program is stripped anyway.
 OPTIMISED=(-c release)
 [ "${MARTLET_DEBUG_INFO:-}" = 1 ] || OPTIMISED+=(-debug-info-format none)

@@ -67,7 +67,15 @@ enum BitnamiConventions {
         let file = jaasFile(settings)
         guard !clients.isEmpty || file != nil else { return }
         let source = file.map(SettingSource.file) ?? .environment("KAFKA_CLIENT_USERS")
-        if !clients.isEmpty {
+        // PLAIN cannot be enabled on a listener that has no users for it.
+        var hasPlainUsers = true
+        if let file, clients.isEmpty, settings[BrokerConfigs.saslEnabledMechanisms.name] == nil {
+            let jaas = try JaasFile(file)
+            for name in listeners.clients.filter(listeners.usesSASL) {
+                if try jaas.module(for: "plain", of: name)?.contains("user_") != true { hasPlainUsers = false }
+            }
+        }
+        if hasPlainUsers {
             settings.suggest(
                 Setting(key: BrokerConfigs.saslEnabledMechanisms.name, value: "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", source: source))
         }

@@ -4,6 +4,11 @@ import Foundation
 /// and it turns on the search for the files and volumes that people mount into Kafka's images.
 struct ContainerImage {
     private static let prefix = "image."
+    /// The default data directories of Kafka's images, each with the highest mount point that counts as a volume for it.
+    private static let dataDirectories = [
+        ("/var/lib/kafka", "/var/lib/kafka/data"), ("/bitnami", "/bitnami/kafka/data"),
+        ("/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs"), ("/tmp/kafka-logs", "/tmp/kafka-logs"),
+    ]
 
     /// Whether the configuration file is the image's.
     private(set) var isPresent = false
@@ -27,6 +32,13 @@ struct ContainerImage {
         file.removeAll { $0.key.hasPrefix(Self.prefix) }
     }
 
+    /// Keeps the image's addresses if another file has replaced the image's. On loopback, the node would be healthy but unreachable.
+    mutating func restoreDefaults(from path: String?, own: [String: Setting]) throws(ConfigurationError) {
+        guard !isPresent, own[OwnKey.listen.rawValue] == nil, let path, !path.isEmpty else { return }
+        var shipped = try ConfigFile.read(path)
+        defaults = try ContainerImage(takenFrom: &shipped).defaults
+    }
+
     /// Where an absolute path of Kafka's images is on this machine.
     func path(_ path: String) -> String { root + path }
 
@@ -42,7 +54,7 @@ struct ContainerImage {
         } catch {
             throw ConfigurationError("\(table) cannot be read: \(error); set data-dir")
         }
-        for (top, directory) in [("/var/lib/kafka", "/var/lib/kafka/data"), ("/bitnami", "/bitnami/kafka/data")] {
+        for (top, directory) in Self.dataDirectories {
             guard let mount = mounts.first(where: { $0.hasPrefix(top) && "\(directory)/".hasPrefix("\($0)/") }) else { continue }
             return Setting(key: OwnKey.dataDir.rawValue, value: path(directory), source: .file("the volume at \(mount)"))
         }

@@ -14,7 +14,7 @@ struct ImageSettings {
     let own: [String: Setting]
     private var derived: [String: Setting] = [:]
     /// Whether the variables or a mounted file configure a Kafka broker.
-    private var describesBroker: Bool
+    private(set) var describesBroker: Bool
     private var overridden: [Setting] = []
 
     init(_ environment: [String: String], own: [String: Setting], image: ContainerImage) throws(ConfigurationError) {

@@ -26,14 +26,17 @@ extension ServeOptions {
     ) throws(ConfigurationError) -> ServeOptions {
         var file: [Setting] = []
         if let path = config ?? environment["MARTLET_CONFIG"] { file = try ConfigFile.read(path) }
-        let image = try ContainerImage(takenFrom: &file)
+        var image = try ContainerImage(takenFrom: &file)
         let (variables, unknown) = try EnvironmentSettings.read(environment)
         let own = [flags, variables, file]
-        let kafka = try ImageSettings(environment, own: try SettingReader(own).settings, image: image)
+        let merged = try SettingReader(own).settings
+        try image.restoreDefaults(from: environment[Variables.containerDefaults], own: merged)
+        let kafka = try ImageSettings(environment, own: merged, image: image)
         let earlier = try EarlierData(own + kafka.places)
         // A node that has run alone before keeps doing so.
         if let error = kafka.missingPeers, !earlier.exists { throw error }
         var options = try ServeOptions(places: earlier.places)
+        options.replacesKafka = kafka.describesBroker
         options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)
         try options.placeEphemeralData(environment)

@@ -42,6 +42,8 @@ package struct ServeOptions {
     package var given: [Setting] = []
     /// Warnings to log at startup.
     package var warnings: [String] = []
+    /// Whether the node is configured like one of Kafka's images.
+    package var replacesKafka = false
     /// Settings that only Kafka has.
     private var kafkaOnly: [String] = []
 

@@ -7,7 +7,7 @@ enum EnvironmentSettings {
     /// Variables that other commands or the scripts read.
     private static let others: Set<String> = [
         "MARTLET_CONFIG", "MARTLET_BOOTSTRAP", "MARTLET_BIN", "MARTLET_PASSWORD", "MARTLET_PORT", "MARTLET_RECORD", "MARTLET_SEEDS",
-        "MARTLET_SHARED", "MARTLET_PROFILE", "MARTLET_STRICT", "MARTLET_USER",
+        "MARTLET_SHARED", "MARTLET_PROFILE", "MARTLET_STRICT", "MARTLET_USER", Variables.containerDefaults,
     ]
     private static let prefix = "MARTLET_SET_"
 
@@ -77,13 +77,16 @@ package enum Variables {
     /// The variable with a client's password. It loses only line breaks, because a password may begin or end with any other character.
     package static let password = "MARTLET_PASSWORD"
 
+    /// Only the container image sets this variable. It names a copy of the image's configuration file that no mounted file hides.
+    package static let containerDefaults = "MARTLET_CONTAINER_DEFAULTS"
+
     /// Whether Kubernetes sets this variable for a Service, or Docker for a linked container.
     static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
         name.contains(#/_SERVICE_(HOST$|PORT$|PORT_)|_PORT_\d+_(TCP|UDP|SCTP)/#)
             || (name.hasSuffix("_PORT") && ["tcp://", "udp://", "sctp://"].contains(where: value.hasPrefix))
     }
 
-    static func meant(_ variables: [String: String]) -> [String: String] {
+    package static func meant(_ variables: [String: String]) -> [String: String] {
         var meant = variables
         for (name, value) in variables where name.hasPrefix("MARTLET_") || name.hasPrefix("AWS_") {
             meant[name] = name == password ? value.trimmingCharacters(in: .newlines) : bare(value)

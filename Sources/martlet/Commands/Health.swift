@@ -37,7 +37,8 @@ struct Health: AsyncParsableCommand {
         let flags = [(OwnKey.adminListen, admin), (.adminSecurity, admin.map { _ in "open" })].compactMap { key, value in
             value.map { Setting(key: key.rawValue, value: $0, source: .flag("--admin")) }
         }
-        let options = try ServeOptions.gather(config: config, flags: flags).admin
+        let running = config == nil && admin == nil ? try ContainerNode.options() : nil
+        let options = try (running ?? ServeOptions.gather(config: config, flags: flags)).admin
         let address = options.listen.dialled
         // Readiness is no secret, so any certificate is accepted. A node that requires client certificates accepts its own.
         let tls = try options.tls.map { try TLSDialler.trustingAnybody(as: $0.policy.peerCertificate == .none ? nil : $0.files) }
