@@ -109,6 +109,7 @@ struct ClusterEntry {
             try await Task.sleep(for: retry)
             waited += 1
             guard waited % 250 == 0 else { continue }
+            ServiceManager(logger: logger).reportWaiting("waiting for the other nodes of the cluster", needsOtherNodes: true)
             guard number != nil else {
                 logger.warning("still waiting for a node of an existing cluster: to bootstrap a new one, start without join-only")
                 continue

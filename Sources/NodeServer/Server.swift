@@ -137,7 +137,13 @@ package struct Server {
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }
-        try await Signals.termination { try readyFile?.write(options, node) }
+        try await Signals.termination {
+            try readyFile?.write(options, node)
+            ServiceManager(logger: logger).reportServing()
+            guard options.replacesKafka else { return }
+            let phrases = "started (kafka.server.KafkaServer); Kafka Server started; Transitioning from RECOVERY to RUNNING"
+            logger.info("for tools that wait for Kafka's log: [KafkaServer id=\(configuration.id)] \(phrases)")
+        }
         do { try readyFile?.remove() } catch { logger.warning("\(error)") }
         for task in [returning] + updates { task.cancel() }
         admin.stops()
@@ -242,6 +248,7 @@ package struct Server {
             guard checked - began >= .seconds(5 * (warnings + 1)) else { continue }
             warnings += 1
             logger.warning("not accepting clients yet, after \((checked - began).components.seconds) s: \(obstacle)")
+            ServiceManager(logger: logger).reportWaiting(obstacle, needsOtherNodes: ServiceManager.lacksMajority(node))
         }
     }
 
