@@ -27,12 +27,12 @@ def inside(root: pathlib.Path, *variables: str, user: str = "0:0") -> list[str]:
     return ["unshare", "--mount", "sh", "-ec", MOUNTS, str(root), *environment, "/usr/sbin/chroot", f"--userspec={user}", str(root)]
 
 
-def copy_base_system(root: pathlib.Path) -> None:
+def copy_base_system(root: pathlib.Path, *more: str) -> None:
     """Copies this machine's required packages with their dependencies: about what debootstrap installs, in seconds and without a network."""
     listed = [line.split() for line in run("dpkg-query", "-Wf", "${db:Status-Status} ${Package} ${Priority} ${Essential}\n").splitlines()]
     installed = {name: marks for state, name, *marks in listed if state == "installed"}
     required = [name for name, marks in installed.items() if "required" in marks or "yes" in marks]
-    packages = sorted(installed.keys() & run("apt-cache", "depends", "--recurse", "--important", "--installed", *required).splitlines())
+    packages = sorted(installed.keys() & run("apt-cache", "depends", "--recurse", "--important", "--installed", *required, *more).splitlines())
 
     root.mkdir(exist_ok=True)
     for link in pathlib.Path("/").iterdir():  # /bin and /lib lead into /usr

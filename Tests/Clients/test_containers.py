@@ -1,0 +1,181 @@
+"""The container image and the shipped Compose file, on a real Docker engine."""
+
+import contextlib
+import json
+import re
+import warnings
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
+
+from harness import containers
+from harness.containers import docker, succeeds
+from harness.node import ROOT
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.computes(seconds=100)
+
+IMAGE = "martlet-test:7.0.0"
+"""For KRaft, Testcontainers takes the tag for Confluent's version."""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def scratch() -> Iterator[Path]:
+    with contextlib.ExitStack() as stack:
+        try:
+            directory = stack.enter_context(containers.engine())
+        except containers.NoEngine as error:
+            warnings.warn(f"no Docker engine: {error}", stacklevel=1)
+            pytest.skip("no Docker engine can start on this machine")
+        containers.build_image(directory, IMAGE)
+        yield directory
+
+
+@contextlib.contextmanager
+def running(*arguments: str) -> Iterator[str]:
+    """Yields a container that the image's own health check has found healthy."""
+    name = docker("run", "--detach", "--health-interval=1s", "--health-start-interval=1s", *arguments).splitlines()[-1]
+
+    def is_healthy() -> bool:
+        state = json.loads(docker("inspect", name))[0]["State"]
+        assert state["Running"]
+        return state["Health"]["Status"] == "healthy"
+
+    try:
+        until("the container is healthy", is_healthy, pause=0.3)
+        yield name
+    finally:
+        print(docker("logs", name))
+        docker("rm", "--force", "--volumes", name)
+
+
+def produce(settings: dict[str, str], values: range) -> None:
+    errors = []
+    producer = Producer({**settings, "enable.idempotence": True})
+    for value in values:
+        producer.produce("orders", str(value), key=str(value), on_delivery=lambda error, _: errors.append(error))
+    producer.flush(DEADLINE)
+    assert errors == [None] * len(values)
+
+
+def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(scratch: Path) -> None:
+    containers.import_debian(scratch)
+    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\nMARTLET_FEATURE_LEVEL_MAX=10\n")
+    compose = ["compose", "--env-file", str(scratch / "env"), "--file", str(ROOT / "docker/compose.yaml")]
+    assert len(re.findall(r'^ {6}MARTLET_FEATURE_LEVEL_MAX: "10"', docker(*compose, "config"), re.MULTILINE)) == 3
+    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\n")
+    nodes = {
+        node: {"bootstrap.servers": f"127.0.0.1:{port}", "security.protocol": "SSL", "ssl.ca.location": str(scratch / "ca.pem")}
+        for node, port in {1: 9093, 2: 9103, 3: 9113}.items()
+    }
+    read: list[int] = []
+    assignments: list[list[TopicPartition]] = []
+
+    def has_committed(count: int) -> bool:
+        read.extend(int(message.value()) for message in consumer.consume(100, 0.2) if not message.error())
+        try:
+            return len(read) >= count and not any(partition.error for partition in consumer.commit(asynchronous=False))
+        except KafkaException as error:
+            print(f"the commit is retried: {error}")
+            return False
+
+    with contextlib.ExitStack() as stack:
+        stack.callback(docker, *compose, "down", "--volumes", "--timeout", "0")
+        stack.callback(lambda: print(docker(*compose, "logs", "--tail", "40")))
+        docker(*compose, "build", "certs")
+        docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE)
+        docker(*compose, "cp", "martlet-1:/etc/martlet/tls/ca.pem", scratch)
+        docker(*compose, "exec", "-T", "martlet-1", "martlet", "topics", "create", "orders", "--partitions", "6")
+        consumer = Consumer({**nodes[1], "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
+        stack.callback(consumer.close)
+        consumer.subscribe(["orders"], on_assign=lambda _, partitions: assignments.append(partitions))
+        for index, settings in enumerate(nodes.values()):
+            produce(settings, range(30 * index, 30 * index + 30))
+        until("the group commits", lambda: has_committed(90))
+
+        admin = AdminClient(nodes[1])
+        coordinator = admin.describe_consumer_groups(["billing"], request_timeout=DEADLINE)["billing"].result().coordinator.id
+        before = len(assignments)
+        docker(*compose, "kill", f"martlet-{coordinator}")
+        produce(nodes[coordinator % 3 + 1], range(90, 120))
+        until("the group commits at its new coordinator", lambda: has_committed(120))
+
+        docker("start", f"martlet-martlet-{coordinator}-1")
+        produce(nodes[coordinator], range(120, 150))
+        until("the group commits after the restart", lambda: has_committed(150))
+        assert sorted(read) == list(range(150)) and len(assignments) == before
+        assert sum(partition.offset for partition in consumer.committed(assignments[-1], DEADLINE)) == 150
+
+
+def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_and_reachable(scratch: Path) -> None:
+    (scratch / "mine.yaml").write_text("num.partitions: 2\n")
+    (scratch / "mine.yaml").chmod(0o644)
+    options = ["--user=4711:4711", "--read-only", "--cap-drop=ALL", "--publish=127.0.0.1:9092:9092", f"--volume={scratch}/mine.yaml:/etc/martlet/martlet.yaml"]
+    with running(*options, IMAGE, "serve", "--admin-listen", "127.0.0.1:7000") as name:
+        produce({"bootstrap.servers": "127.0.0.1:9092"}, range(1))
+        assert "PartitionCount: 2" in docker("exec", name, "kafka-topics", "--bootstrap-server", "localhost:9092", "--describe")
+
+
+def test_the_health_checks_and_the_volume_of_kafkas_images_work() -> None:
+    checks = """
+        nc -z localhost 9092; timeout 60 nc -vz -w 60 localhost 9092; bash -c 'echo >/dev/tcp/localhost/9092'
+        cub kafka-ready -b localhost:9092 1 60
+        for name in topics broker-api-versions cluster configs consumer-groups console-producer console-consumer; do
+            kafka-$name --version | grep Martlet
+            ls -L {/usr,,/opt/kafka,/opt/bitnami/kafka}/bin/kafka-$name{,.sh}
+        done
+        /opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list
+        test -f /tmp/kraft-combined-logs/identity
+    """
+    with running("--volume=/tmp/kraft-combined-logs", "--user=1000", IMAGE) as name:
+        docker("exec", name, "sh", "-exc", checks)
+        assert not succeeds("exec", name, "sh", "-c", "nc -z localhost 9")
+        assert "KAFKA_CLIENT_USERS" in docker("exec", name, "kafka-storage", "format", "--add-scram", "x", status=1)
+
+
+def test_no_program_of_the_image_hides_a_command() -> None:
+    commands = re.findall(r"^  ([a-z][a-z-]+)", docker("run", "--rm", IMAGE, "--help").partition("SUBCOMMANDS:")[2], re.MULTILINE)
+    assert "groups" in commands
+    script = 'for command; do /entrypoint.sh "$command" --help | grep "martlet $command"; done'
+    docker("run", "--rm", IMAGE, "sh", "-exc", script, "sh", *commands)
+
+
+@pytest.mark.parametrize("kraft", [False, True], ids=["zookeeper", "kraft"])
+def test_the_stock_module_of_testcontainers_starts_the_image(kraft: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in {"RYUK_DISABLED": "true", "HOST_OVERRIDE": "127.0.0.1", "CONNECTION_MODE": "docker_host"}.items():
+        monkeypatch.setenv(f"TESTCONTAINERS_{name}", value)
+    # It reads the variables when it is imported.
+    from testcontainers.community.kafka import KafkaContainer
+
+    kafka = KafkaContainer(IMAGE).with_kraft() if kraft else KafkaContainer(IMAGE)
+    try:
+        kafka.start(timeout=DEADLINE)
+        produce({"bootstrap.servers": kafka.get_bootstrap_server()}, range(1))
+    finally:
+        kafka.stop()
+
+
+STARTS = {
+    "java": "/etc/kafka/docker/run",
+    "go": """
+        cd /etc/confluent/docker; . ./bash-config; sed -i /ZOOKEEPER/d configure; : >ensure
+        echo 'kafka-storage format --ignore-formatted -t "$(kafka-storage random-uuid)" -c /etc/kafka/kafka.properties' >>configure
+        ./configure; cd -; /etc/confluent/docker/launch""",
+    "bitnami": "/opt/bitnami/scripts/kafka/entrypoint.sh /opt/bitnami/scripts/kafka/run.sh",
+}
+
+
+@pytest.mark.parametrize("start", STARTS)
+def test_the_start_scripts_of_kafkas_images_log_the_line_that_testcontainers_awaits(start: str) -> None:
+    script = f"""
+        export KAFKA_LISTENERS=PLAINTEXT://:9092,BROKER://:9093,CONTROLLER://:9094 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+        export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT KAFKA_INTER_BROKER_LISTENER_NAME=BROKER
+        export KAFKA_NODE_ID=1 KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9094 KAFKA_LOG_FLUSH_INTERVAL_MESSAGES={2**63 - 1}
+        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://127.0.0.1:19092,BROKER://$(hostname):9093
+        {STARTS[start]}"""
+    with running("--publish=127.0.0.1:19092:9092", IMAGE, "sh", "-ec", script) as name:
+        until("the line is logged", lambda: "Transitioning from RECOVERY to RUNNING" in docker("logs", name))
+        produce({"bootstrap.servers": "127.0.0.1:19092"}, range(1))
