@@ -110,12 +110,13 @@ public final class Replica {
 
     /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
     /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.
-    public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false) throws(ProposalRefused) -> LogIndex {
+    /// - Parameter onFullMemory: propose even if the core holds too many entries. For small commands that waiting batches must not starve.
+    public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false, onFullMemory: Bool = false) throws(ProposalRefused) -> LogIndex {
         guard onFullDisk || core.hasSpace(for: payload.readableBytes) else {
             core.progress.noteRejected(by: self)
             throw .diskFull
         }
-        guard core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
+        guard onFullMemory || core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) {
             let index = try raft.propose(payload)
             if timed == nil { timed = (index, core.environment.clock.now) }
@@ -132,6 +133,12 @@ public final class Replica {
         guard onFullDisk ? core.hasSpaceForSmall(bytes) : core.hasSpace(for: bytes) else { throw .diskFull }
         guard core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) { try raft.canPropose(bytes: bytes) } catch { throw .raft(error) }
+    }
+
+    /// Why an entry of this size would be rejected now, apart from a full disk; nil if it would be accepted.
+    public func obstacle(toProposing bytes: Int) -> ProposeError? {
+        do throws(ProposeError) { try raft.canPropose(bytes: bytes) } catch { return error }
+        return core.hasMemory(for: self) ? nil : .uncommittedBytesLimit
     }
 
     /// Campaigns now. Called on the preferred leader. It has no effect if the group already has a leader.

@@ -1,5 +1,5 @@
 public struct RaftLimits: Sendable {
-    /// Bytes of entries proposed and not yet committed, per Raft group. At the limit proposals are rejected with a retriable error.
+    /// Bytes of entries proposed and not yet committed, per Raft group. At the limit batches wait, and other proposals are rejected.
     public var uncommittedBytesMax = 64 << 20
     /// Bytes of entries in one append message. A larger entry is sent alone.
     public var appendBytesMax = 1 << 20

@@ -17,7 +17,7 @@ struct AnswerQueue {
 
     /// Empty until the first request. After that its size is a power of two.
     private var ring: [Entry?] = []
-    private var first: UInt64 = 0
+    private(set) var first: UInt64 = 0
     private(set) var count = 0
     /// Bytes of the requests that have a slot.
     private(set) var requestBytes = 0

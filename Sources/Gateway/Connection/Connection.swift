@@ -113,6 +113,9 @@ package final class Connection {
     /// Requests started and not yet answered.
     package var requestsInFlight: Int { answers.count }
 
+    /// The responses before this slot have been written.
+    var oldestPendingSlot: AnswerSlot { AnswerSlot(answers.first) }
+
     // MARK: From the socket
 
     /// Accepts any fragment of the byte stream. The requests that it completes start before this returns, as far as the limits allow.

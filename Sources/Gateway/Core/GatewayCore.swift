@@ -22,6 +22,7 @@ package final class GatewayCore {
     package let cluster: ClusterState
     package let leaderWaits: LeaderWaits
     package let partitions: PartitionClient
+    package let appendQueues: AppendQueues
     package let controllerClient: ControllerClient
     package let coordinatorClient: CoordinatorClient
     package let topicCreator: TopicCreator
@@ -66,6 +67,7 @@ package final class GatewayCore {
         workers = RequestWorkers(runtime: runtime, quotas: quotas, ordinary: shared.validationWorkers, large: shared.largeBatchWorker)
 
         partitions = PartitionClient(runtime: runtime, shared: shared, cluster: cluster, engine: engine)
+        appendQueues = AppendQueues(runtime: runtime, engine: engine, budget: budget, limits: shared.limits.connections)
         controllerClient = ControllerClient(runtime: runtime, owner: shared.owner(of: .metadata))
         coordinatorClient = CoordinatorClient(
             runtime: runtime, shared: shared, cluster: cluster, groupShards: coordinators, transactionShards: transactions)
@@ -76,7 +78,8 @@ package final class GatewayCore {
             controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.node, mutant: shared.mutant)
         transactionJoiner = TransactionJoiner(
             runtime: runtime, shared: shared, cluster: cluster, leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
-        transactionalAppends = TransactionalAppends(runtime: runtime, engine: engine, transactionJoiner: transactionJoiner)
+        transactionalAppends = TransactionalAppends(
+            runtime: runtime, engine: engine, queues: appendQueues, transactionJoiner: transactionJoiner)
         transactionParticipants = TransactionParticipants(
             runtime: runtime, shared: shared, engine: engine, groupShards: coordinators, transactionalAppends: transactionalAppends)
 
@@ -108,6 +111,7 @@ package final class GatewayCore {
     /// Sends the responses. Call it after replication's part of the turn.
     /// - Returns: when the next turn is due at the latest.
     package func endTurn(at now: Instant) -> Instant? {
+        appendQueues.advance()
         runtime.mail.wakeReceivers(isInTurn: true)
         leaderWaits.checkLeaders()
         let deadline = connections.endTurn(at: now)

@@ -15,6 +15,9 @@ final class DestinationQueues {
         let position: Int
         let retry: RetryRule
         var isRetry = false
+
+        /// The request, if this is a batch without a producer id that its client sends again after a failure.
+        var resentRequest: Request? { retry == .ifRejected ? request.acknowledgedProduce : nil }
     }
 
     private enum Key: Hashable, Comparable {
@@ -35,6 +38,8 @@ final class DestinationQueues {
         var node: NodeID?
         /// Since when no attempt has been served.
         var failingSince: Instant?
+        /// The batches without a producer id of the requests up to this number follow one that has failed.
+        var failedThrough: UInt64 = 0
 
         init(_ key: Key, _ destination: Destination) { (self.key, self.destination) = (key, destination) }
     }
@@ -48,6 +53,7 @@ final class DestinationQueues {
     /// Called when parts were dropped because they are no longer wanted. They get no response.
     private let didDrop: () -> Void
     private var queues: [Key: Queue] = [:]
+    private var fences: [Key: ResendFence] = [:]
     private var lastNumber: UInt64 = 0
     private var isTimerSet = false
 
@@ -60,6 +66,13 @@ final class DestinationQueues {
         var touched: [Queue] = []
         for (position, part) in parts.enumerated() {
             let key = key(of: part.destination)
+            if !fences.isEmpty, part.retry == .ifRejected, request.acknowledgedProduce != nil {
+                if fences[key]?.rejectsBatch(at: forwarder.runtime.now) ?? false {
+                    request.finishPart()
+                    continue
+                }
+                fences[key] = nil
+            }
             let queue = queues[key] ?? Queue(key, part.destination)
             queues[key] = queue
             if queue.unsent.last?.number != lastNumber { touched.append(queue) }
@@ -71,7 +84,7 @@ final class DestinationQueues {
     /// Drops all parts, because the connection has closed.
     func removeAll() {
         for queue in queues.values { (queue.retries, queue.unsent) = ([], []) }
-        queues = [:]
+        (queues, fences) = ([:], [:])
     }
 
     private func key(of destination: Destination) -> Key {
@@ -99,7 +112,9 @@ final class DestinationQueues {
                 guard queue.retries.isEmpty, leader == queue.node else { continue }
             } else if leader == nil || !queue.retries.isEmpty {
                 if hasFailedTooLong(queue) {
-                    abandoned += takeWaiting(queue)
+                    let waiting = takeWaiting(queue)
+                    if let first = waiting.compactMap(\.resentRequest).first { raiseFence(after: first, in: queue) }
+                    abandoned += waiting
                     if queue.failingSince != nil { lacksLeader = true }
                     continue
                 }
@@ -169,10 +184,16 @@ final class DestinationQueues {
 
     // MARK: - Results
 
+    private func raiseFence(after request: Request, in queue: Queue) {
+        queue.failedThrough = lastNumber
+        if request.connection.isOpen { fences[queue.key] = ResendFence(after: request, at: forwarder.runtime.now) }
+    }
+
     private func settle(_ part: Part, in queue: Queue, _ result: AttemptResult, finished: inout [Part]) {
         queue.inFlight -= 1
         let isRetried =
             switch result {
+            case .missed where part.number <= queue.failedThrough && part.resentRequest != nil: false
             case .missed(let isInDoubt): !isInDoubt || part.retry != .ifRejected
             // The partition has rejected an idempotent batch because it lacks an earlier one, which is about to be retried.
             case .served(let code):
@@ -184,6 +205,11 @@ final class DestinationQueues {
             return queue.retries.append(again)
         }
         finished.append(part)
+        if case .missed = result, let request = part.resentRequest {
+            raiseFence(after: request, in: queue)
+            finished += queue.unsent.filter { $0.resentRequest != nil }
+            queue.unsent.removeAll { $0.resentRequest != nil }
+        }
         guard !queue.retries.isEmpty else { return queue.failingSince = nil }
         // This part may have taken effect. Retrying an earlier one would reorder them, so its client gets the error instead.
         finished += queue.retries.filter { $0.retry != .always }

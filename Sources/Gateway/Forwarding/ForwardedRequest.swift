@@ -15,6 +15,8 @@ protocol AnyForwardedRequest: AnyObject {
     /// False once nobody needs the request to be served, or its client may have repeated it through another node.
     var isWanted: Bool { get }
     var patience: Duration? { get }
+    /// The request, if it is a Produce request whose client learns of failures.
+    var acknowledgedProduce: Request? { get }
 
     /// Sends the parts at these positions to a node, in one request. `done` gets a result for each.
     func attempt(_ positions: [Int], on node: NodeID, isRetry: Bool, done: @escaping ([AttemptResult]) -> Void)
@@ -46,6 +48,8 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
     var isWanted: Bool { plan.outlivesConnection || request.connection.isOpen && !session.wasPaused }
 
     var patience: Duration? { plan.patience }
+
+    var acknowledgedProduce: Request? { request.apiKey == .produce && !plan.outlivesConnection ? request : nil }
 
     func attempt(_ positions: [Int], on node: NodeID, isRetry: Bool, done: @escaping ([AttemptResult]) -> Void) {
         let channel = session.channel(to: node)

@@ -23,7 +23,8 @@ extension Route {
         Route {
             ProduceHandler(
                 runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, workers: $0.workers,
-                allowances: $0.allowances, partitions: $0.partitions, transactionalAppends: $0.transactionalAppends, starter: $0)
+                allowances: $0.allowances, partitions: $0.partitions, appendQueues: $0.appendQueues,
+                transactionalAppends: $0.transactionalAppends, starter: $0)
         },
 
         // Fetch

@@ -26,11 +26,13 @@ final class TransactionalAppends: CorePart {
         var batch: AppendBatch
         var name: String
         var adds: Bool
+        var client: ClientShare
         var done: (Outcome) -> Void
     }
 
     let runtime: CoreRuntime
     private let engine: any StorageEngine
+    private let queues: AppendQueues
     private let transactionJoiner: TransactionJoiner
     /// Batches that wait for a coordinator's response, or for a marker.
     private var waiting: [Place: [Waiting]] = [:]
@@ -39,9 +41,10 @@ final class TransactionalAppends: CorePart {
     /// Sent to the coordinators after all requests of this turn.
     private var joins: [TransactionJoin] = []
 
-    init(runtime: CoreRuntime, engine: any StorageEngine, transactionJoiner: TransactionJoiner) {
+    init(runtime: CoreRuntime, engine: any StorageEngine, queues: AppendQueues, transactionJoiner: TransactionJoiner) {
         self.runtime = runtime
         self.engine = engine
+        self.queues = queues
         self.transactionJoiner = transactionJoiner
     }
 
@@ -62,20 +65,28 @@ final class TransactionalAppends: CorePart {
     ///   - name: the transactional id.
     ///   - adds: see ``TransactionJoin/adds``.
     func append(
-        _ batch: AppendBatch, of name: String, to partition: RaftGroupID, adds: Bool, done: @escaping (Outcome) -> Void
+        _ batch: AppendBatch, of name: String, to partition: RaftGroupID, adds: Bool, from client: ClientShare,
+        done: @escaping (Outcome) -> Void
     ) {
+        let next = Waiting(batch: batch, name: name, adds: adds, client: client, done: done)
+        guard queues.mustWait(batch, for: partition) else { return append(next, to: partition) }
+        let isQueued = queues.enqueue(batch, for: partition, from: client) { [unowned self] in append(next, to: partition) }
+        if !isQueued { done(.failure(.storage(.overloaded))) }
+    }
+
+    private func append(_ next: Waiting, to partition: RaftGroupID) {
+        let batch = next.batch
         let place = Place(producer: batch.producerID, partition: partition)
-        let next = Waiting(batch: batch, name: name, adds: adds, done: done)
         guard waiting[place] == nil else {
             waiting[place]?.append(next)
             return
         }
         engine.append(batch, to: partition) { [unowned self] outcome in
             // The engine reports `transactionUnknown` synchronously, so no later batch can overtake this one.
-            guard case .failure(.transactionUnknown) = outcome else { return done(outcome.mapError { .storage($0) }) }
+            guard case .failure(.transactionUnknown) = outcome else { return next.done(outcome.mapError { .storage($0) }) }
             waiting[place] = [next]
             if joins.isEmpty { _ = runtime.setTimer(at: .origin) { [weak self] in self?.enterTransactions() } }
-            addJoin(name, ProducerIdentity(id: batch.producerID, epoch: batch.producerEpoch), partition, adds: adds)
+            addJoin(next.name, ProducerIdentity(id: batch.producerID, epoch: batch.producerEpoch), partition, adds: next.adds)
         }
     }
 
@@ -96,9 +107,17 @@ final class TransactionalAppends: CorePart {
             }
             for partition in join.participants {
                 let place = Place(producer: join.producer.id, partition: partition)
-                append(waiting.removeValue(forKey: place) ?? [], at: place, answer, since: join.producer.epoch)
+                release(at: place, answer, since: join.producer.epoch)
             }
         }
+    }
+
+    /// Appends the waiting batches. Other producers may have used up the partition's room in the meantime.
+    private func release(at place: Place, _ answer: TransactionNumber, since epoch: Int16) {
+        let proceed = { [unowned self] in append(waiting.removeValue(forKey: place) ?? [], at: place, answer, since: epoch) }
+        guard case .success = answer, let first = waiting[place]?.first, engine.isBusy(for: first.batch, in: place.partition),
+            queues.enqueue(first.batch, for: place.partition, from: first.client, proceed: proceed)
+        else { return proceed() }
     }
 
     /// How long batches wait for the marker of their producer's previous transaction. The coordinator sends it when it responds to EndTxn.
@@ -112,7 +131,7 @@ final class TransactionalAppends: CorePart {
         for (position, next) in all.enumerated() {
             guard next.batch.producerEpoch == epoch else {
                 // The batch has another producer epoch, so it belongs to another transaction.
-                append(next.batch, of: next.name, to: place.partition, adds: next.adds, done: next.done)
+                append(next, to: place.partition)
                 continue
             }
             switch answer {
@@ -145,9 +164,7 @@ final class TransactionalAppends: CorePart {
     /// Appends the batches that waited for a producer's marker, which has just been proposed. They are validated again.
     func releaseBatchesAfterMarker(of producer: Int64, in partition: RaftGroupID) {
         let place = Place(producer: producer, partition: partition)
-        guard let number = early.removeValue(forKey: place),
-            let all = waiting.removeValue(forKey: place), let first = all.first
-        else { return }
-        append(all, at: place, .success(number), since: first.batch.producerEpoch)
+        guard let number = early.removeValue(forKey: place), let first = waiting[place]?.first else { return }
+        release(at: place, .success(number), since: first.batch.producerEpoch)
     }
 }

@@ -301,8 +301,8 @@ extension LimitKeys {
         often.
         """,
         "limits.raft.uncommitted-bytes-max": """
-        Bytes of entries proposed and not yet committed, per Raft group. At the limit proposals are rejected with a retriable \
-        error.
+        Bytes of entries proposed and not yet committed, per Raft group. At the limit batches wait, and other proposals are \
+        rejected.
         """,
         "limits.record-log.aborted-per-segment": """
         Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older \

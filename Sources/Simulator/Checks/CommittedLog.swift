@@ -29,6 +29,9 @@ final class CommittedLog {
 
     var lastIndex: UInt64 { UInt64(entries.count) }
 
+    /// How many terms have had a leader.
+    var electionCount: Int { leaders.count }
+
     /// Election safety (Raft §5.2).
     func leads(_ node: NodeID, in term: Term) throws(SimulationFailure) {
         if let other = leaders[term], other != node {

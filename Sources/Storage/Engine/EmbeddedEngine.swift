@@ -70,6 +70,8 @@ package final class EmbeddedEngine: StorageEngine {
         partition.appender.append(batch, done: done)
     }
 
+    package func isBusy(for batch: AppendBatch, in group: RaftGroupID) -> Bool { partitions[group]?.appender.isBusy(for: batch) ?? false }
+
     package func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.markers.endTransaction(end, done: done)

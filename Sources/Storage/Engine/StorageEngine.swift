@@ -8,6 +8,9 @@ package import NIOCore
 package protocol StorageEngine: AnyObject {
     /// Appends one validated batch. Succeeds when the batch is committed, that is, on the disks of a quorum.
     func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
+    /// Whether the leader cannot accept this batch until earlier ones are committed, or a leadership transfer has ended. The result changes
+    /// only in a turn of this core.
+    func isBusy(for batch: AppendBatch, in partition: RaftGroupID) -> Bool
     /// Writes a transaction marker. A repeated call does not write it again. Succeeds when the marker is committed.
     func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void)
     /// Whether a producer has an open transaction in the partition. nil means that the caller must ask the current leader.
@@ -18,7 +21,7 @@ package protocol StorageEngine: AnyObject {
     func offset(_ query: OffsetQuery, in partition: RaftGroupID, done: @escaping (Result<OffsetOutcome, StorageError>) -> Void)
     /// Advances the log start offset to `offset`; -1 means the high watermark. Returns the new log start offset once it is committed.
     func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void)
-    /// The partition's idempotent producers, sorted by id.
+    /// The partition's idempotent producers as this replica knows them, sorted by id.
     func producers(in partition: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void)
     /// Calls `notify` once, on any core, when there is committed data at or after `offset`, or the replica's role or log start changes.
     /// - Parameters:

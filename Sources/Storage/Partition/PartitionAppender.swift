@@ -17,6 +17,19 @@ struct PartitionAppender {
 
     // MARK: - Proposing
 
+    /// See ``StorageEngine/isBusy(for:in:)``.
+    func isBusy(for batch: AppendBatch) -> Bool {
+        guard let leadership = partition.leadership else { return false }
+        // Batches leave some room for transaction markers and commands.
+        let bytes = max(batch.bytes.readableBytes, leadership.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
+        switch partition.replica.obstacle(toProposing: bytes) {
+        case .uncommittedBytesLimit: return true
+        // If the transfer fails, later batches are accepted again. Only sequence numbers would keep them from overtaking this one.
+        case .transferring: return batch.producerID < 0
+        case .notLeader, nil: return false
+        }
+    }
+
     /// See ``StorageEngine/append(_:to:done:)``.
     func append(_ batch: AppendBatch, done: @escaping Completion) {
         do throws(StorageError) {
@@ -39,11 +52,16 @@ struct PartitionAppender {
         let entry = number.map { OpeningBatchCommand(number: $0, batch: batch.bytes).frame.encoded } ?? batch.bytes
         let index: LogIndex
         do throws(ProposalRefused) {
+            if leadership.bytesAwaitingSpace > entry.readableBytes {
+                try partition.replica.canPropose(bytes: leadership.bytesAwaitingSpace, onFullDisk: false)
+            }
             index = try partition.replica.propose(entry)
+            leadership.bytesAwaitingSpace = 0
         } catch {
             if case .diskFull = error, partition.mutant == .fullDiskAcknowledged {
                 return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)))
             }
+            if case .diskFull = error { leadership.bytesAwaitingSpace = max(leadership.bytesAwaitingSpace, entry.readableBytes) }
             leadership.refusedAt = partition.environment.clock.now
             throw StorageError(error)
         }

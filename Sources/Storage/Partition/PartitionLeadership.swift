@@ -48,6 +48,8 @@ final class PartitionLeadership {
     private let tookOver: Instant?
     /// When a batch that the producer may retry was last rejected: for a leadership transfer, a limit or an unverified transaction.
     var refusedAt: Instant?
+    /// The size of the largest batch that a full disk has rejected. Smaller batches are rejected until it fits, or they would overtake it.
+    var bytesAwaitingSpace = 0
     /// The offset of the next record to be proposed.
     var nextOffset: Int64
     var inFlight = Deque<InFlight>()

@@ -112,7 +112,7 @@ final class PartitionState {
     func propose(_ command: some PartitionCommand, done: @escaping (Result<Int64, StorageError>) -> Void) throws(StorageError) {
         let index: LogIndex
         do throws(ProposalRefused) {
-            index = try replica.propose(command.frame.encoded, onFullDisk: true)
+            index = try replica.propose(command.frame.encoded, onFullDisk: true, onFullMemory: true)
         } catch {
             throw StorageError(error)
         }

@@ -71,7 +71,7 @@ import Testing
         #expect(try produce(fixture, producer: 5, sequence: 1, timestamp: 1000) == stored(at: 1))
     }
 
-    @Test func aGapThatTheLeadersOwnRefusalHasMadeBreaksNoSequence() throws {
+    @Test func batchesThatWaitForRoomKeepTheirSequence() throws {
         let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.raft.uncommittedBytesMax = 1 << 20 })
         #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: 1000) == stored(at: 0))
         #expect(try produce(fixture, producer: 5, sequence: 2, timestamp: 1000).code == .outOfOrderSequenceNumber)
@@ -84,10 +84,9 @@ import Testing
                 NodeFixture.produce(try batch(producer: 5, sequence: sequence, timestamp: 1000)).topicData[0].partitionData
         }
         let answer = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
-        #expect(answer.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none, .notEnoughReplicas, .notEnoughReplicas])
+        #expect(answer.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none, .none, .none])
         #expect(try produce(fixture, producer: 5, sequence: 1, timestamp: 1000) == stored(at: 2))
-        pass(40, fixture)
-        #expect(try produce(fixture, producer: 5, sequence: 3, timestamp: 1000).code == .outOfOrderSequenceNumber)
+        #expect(try produce(fixture, producer: 5, sequence: 4, timestamp: 1000).code == .outOfOrderSequenceNumber)
     }
 
     @Test func aProducerIsForgottenWhenItHasBeenSilentByTheNodesClock() throws {

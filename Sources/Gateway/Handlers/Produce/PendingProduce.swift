@@ -108,7 +108,15 @@ final class PendingProduce {
         // `start` counted one extra result, so that a partition that fails at once cannot trigger the response before all have started.
         open -= 1
         if open == 0 { return finish() }
-        if acks != 0 { timer = handler.runtime.setTimer(at: handler.runtime.now + timeout) { [self] in timeOut() } }
+        if acks != 0 { startTimeout() }
+    }
+
+    /// Kafka starts a request's timeout only after it has responded to the earlier ones. So the timeout starts again while these finish.
+    private func startTimeout() {
+        let oldest = request.connection.oldestPendingSlot
+        timer = handler.runtime.setTimer(at: handler.runtime.now + timeout) { [self] in
+            if request.connection.isOpen, request.connection.oldestPendingSlot > oldest { startTimeout() } else { timeOut() }
+        }
     }
 
     private func append(_ topic: ProduceRequest.TopicProduceData, at topicIndex: Int, _ access: Access) {
@@ -162,16 +170,17 @@ final class PendingProduce {
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
             isTransactional: header.isTransactional)
         open += 1
+        let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
-            return handler.partitions.onStorage(of: group) { engine, done in
-                engine.append(append, to: group, done: done)
+            return handler.appendQueues.on(handler.shared.owner(of: group)) { owner, done in
+                owner.append(append, to: group, from: client, done: done)
             } done: { [self] outcome in
                 settle(place, group, outcome, appendTime: appendTime)
             }
         }
         let adds = request.version >= 12
         handler.transactionalAppends.on(handler.shared.owner(of: group)) { owner, done in
-            owner.append(append, of: transactionalID, to: group, adds: adds, done: done)
+            owner.append(append, of: transactionalID, to: group, adds: adds, from: client, done: done)
         } done: { [self] (outcome: TransactionalAppends.Outcome) in
             switch outcome {
             case .success(let appended): settle(place, group, .success(appended), appendTime: appendTime)

@@ -30,12 +30,14 @@ final class ProduceHandler: RequestHandler {
     let workers: RequestWorkers
     let allowances: TurnAllowances
     let partitions: PartitionClient
+    let appendQueues: AppendQueues
     let transactionalAppends: TransactionalAppends
     unowned let starter: any RequestStarter
 
     init(
         runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, workers: RequestWorkers,
-        allowances: TurnAllowances, partitions: PartitionClient, transactionalAppends: TransactionalAppends, starter: any RequestStarter
+        allowances: TurnAllowances, partitions: PartitionClient, appendQueues: AppendQueues, transactionalAppends: TransactionalAppends,
+        starter: any RequestStarter
     ) {
         self.runtime = runtime
         self.shared = shared
@@ -44,6 +46,7 @@ final class ProduceHandler: RequestHandler {
         self.workers = workers
         self.allowances = allowances
         self.partitions = partitions
+        self.appendQueues = appendQueues
         self.transactionalAppends = transactionalAppends
         self.starter = starter
     }

@@ -34,6 +34,7 @@ final class ClientLink {
     private var nextCorrelation: Int32 = 1
     private var writer = WireWriter()
     private(set) var answers = 0
+    private(set) var lastResponseVersion: Int16?
     /// Whether the client has named its library on this connection.
     private var isIntroduced = false
 
@@ -179,6 +180,7 @@ final class ClientLink {
         if asked.apiKey.responseHeaderVersion(asked.version) >= 1 { frame.moveReaderIndex(forwardBy: 1) }
         patienceEnds = world.queue.now + world.profile.traffic.patience.nanosecondsSaturating
         answers += 1
+        lastResponseVersion = asked.version
         try asked.done(frame, world)
     }
 }

@@ -16,6 +16,7 @@ final class WireClient: SimulatedClient {
     private var made = 0
     /// The offset of the latest acknowledged batch.
     private var lastAcknowledged: Int64 = -1
+    private var order = WriteOrder()
     private var finishing = false
 
     private static let pipelineMax = 4
@@ -39,6 +40,7 @@ final class WireClient: SimulatedClient {
         defer { world.wake(index, after: Int64.random(in: 1...60_000_000, using: &random)) }
         if link.isClosed {
             guard !finishing else { return }
+            order = WriteOrder()
             return link.open(to: leader.node ?? Int.random(in: 0..<world.profile.nodes, using: &random), world)
         }
         link.hangUpIfOverdue(world)
@@ -169,8 +171,14 @@ final class WireClient: SimulatedClient {
         let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (place.partition, .bytes(batch)) }
         let topic = ProduceRequest.TopicProduceData.with { ($0.name, $0.partitionData) = (place.topic, [data]) }
         let request = ProduceRequest.with { ($0.acks, $0.timeoutMs, $0.topicData) = (-1, 3000, [topic]) }
-        link.ask(request, 3...12, world) { (answer, world) throws(SimulationFailure) in
-            if let answer = answer?.responses.first?.partitionResponses.first { try check(answer, world) }
+        let before = world.committed(place.group).electionCount
+        link.ask(request, 3...12, world) { [unowned self] (answer, world) throws(SimulationFailure) in
+            guard let answer = answer?.responses.first?.partitionResponses.first else { return }
+            // Version 3 reports a full disk as NOT_LEADER_OR_FOLLOWER.
+            let code = answer.errorCode == .notLeaderOrFollower && link.lastResponseVersion == 3 ? .kafkaStorageError : answer.errorCode
+            let elections = (before, world.committed(place.group).electionCount)
+            try order.note(code, elections: elections, isForwarded: world.profile.hasSingleAddress)
+            try check(answer, world)
         }
     }
 

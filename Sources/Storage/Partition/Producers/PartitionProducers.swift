@@ -29,7 +29,7 @@ package final class PartitionProducers {
 
     /// See ``StorageEngine/producers(in:done:)``.
     func summaries() -> Result<[ProducerSummary], StorageError> {
-        guard partition.isLeading else { return .failure(.notLeader(leader: partition.isRemoved ? nil : partition.leader)) }
+        guard !partition.isRemoved else { return .failure(.notLeader(leader: nil)) }
         return .success(
             partition.image.producers.sortedByID.map { id, state in
                 ProducerSummary(
@@ -192,6 +192,14 @@ package final class PartitionProducers {
         }
         if partition.image.producers.states.contains(where: { $0.lastTimestamp < horizon && $0.transactionStart == nil }) {
             partition.proposeQuietly(ProducerCommand.expireProducers(before: horizon))
+        }
+        // No horizon lies past the largest timestamp.
+        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset,
+            partition.image.producers.states.contains(where: {
+                $0.lastTimestamp == .max && $0.newestOffset < silentBelow && $0.transactionStart == nil
+            })
+        {
+            partition.proposeQuietly(ProducerCommand.evictProducers(below: silentBelow))
         }
         evictIfFull(leadership)
     }

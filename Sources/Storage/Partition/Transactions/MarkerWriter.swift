@@ -112,7 +112,7 @@ struct MarkerWriter {
         let command = MarkerCommand(serial: end.serial, batch: Self.marker(for: end, at: offset, epoch: leadership.epoch, timestamp: now))
         let index: LogIndex
         do throws(ProposalRefused) {
-            index = try partition.replica.propose(command.frame.encoded)
+            index = try partition.replica.propose(command.frame.encoded, onFullMemory: true)
         } catch {
             throw StorageError(error)
         }
