@@ -24,7 +24,7 @@ extension Route {
         Route { ListConfigResourcesHandler(shared: $0.shared, cluster: $0.cluster) },
 
         // Cluster
-        Route { AlterPartitionReassignmentsHandler(controllerClient: $0.controllerClient) },
+        Route { AlterPartitionReassignmentsHandler(cluster: $0.cluster, controllerClient: $0.controllerClient) },
         Route { AlterReplicaLogDirsHandler(shared: $0.shared, cluster: $0.cluster) },
         Route { DescribeClusterHandler(shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl) },
         Route { DescribeLogDirsHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, partitions: $0.partitions) },

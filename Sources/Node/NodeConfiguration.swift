@@ -36,6 +36,8 @@ package struct NodeConfiguration: Sendable {
     package var newDirectoryID: UInt64?
     /// Sends the records of published topics to the other system; nil if none is configured.
     package var publisher: (any RecordPublisher)?
+    /// Resolves the host names in connection limits; nil: they match no client.
+    package var hostLookup: HostLookup?
     /// The first epoch of a transactional producer. Only simulations raise it, to reach the last epoch quickly.
     package var firstProducerEpoch: Int16 = 0
     /// A deliberately injected bug, for tests.

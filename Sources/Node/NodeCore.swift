@@ -47,7 +47,7 @@ package final class NodeCore: CoreBody {
         let archive = ArchiveUploader(context, features: features)
         let store = node.gateway.archive.store
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
-        let connectionLimits = isHome ? ConnectionLimitUpdater(node) : nil
+        let connectionLimits = isHome ? ConnectionLimitUpdater(context) : nil
         let heartbeats = isHome ? PeerHeartbeats(context) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, heartbeats: $0) }
         secondCluster = isHome ? SecondClusterWatch(node) : nil

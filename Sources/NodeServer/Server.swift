@@ -92,6 +92,7 @@ package struct Server {
         configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, unreserved / 2)
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
+        configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {

@@ -24,7 +24,7 @@ public enum Quota: String, CaseIterable, Sendable {
         switch self {
         case .requestTime, .partitionChanges: return nil
         case .producedBytes, .fetchedBytes, .connections:
-            guard value < most else { return "Proposed value for \(rawValue) is too large for \(type)." }
+            guard value <= most else { return "Proposed value for \(rawValue) is too large for \(type)." }
             return value == value.rounded() ? nil : "\(rawValue) cannot be a fractional value."
         }
     }

@@ -138,6 +138,8 @@ def test_fewer_connections_from_one_address(new_node):
     assert 5 <= admitted(20) <= 10
     client.change_node_settings(1, {"max.connections.per.ip.overrides": "127.0.0.1:15"}, [])
     assert 11 <= admitted(20) <= 15
+    client.change_node_settings(1, {"max.connections.per.ip.overrides": "localhost:50", "replica.alter.log.dirs.io.max.bytes.per.second": "1000"}, [])
+    assert any(admitted(20) == 20 for _ in range(10))
     client.change_node_settings(1, {}, ["max.connections.per.ip", "max.connections.per.ip.overrides"])
     assert admitted(20) == 20
 

@@ -95,7 +95,7 @@ def test_admin_calls_work(balancer: Balancer, library: type[Client]) -> None:
     client.create_topic(topic, 3, {"retention.ms": "123456789"})
     for node in balancer.cluster.nodes:
         balancer.cluster.leader(topic, 2, told_by=node)
-    assert client.describe_cluster() == [balancer.address]
+    assert set(client.describe_cluster()) == {balancer.address}
     assert client.describe_configs(topic)["retention.ms"] == "123456789"
     for partition in range(3):
         assert client.produce(topic, partition, [Record(b"a"), Record(b"b")]) == [(partition, 0), (partition, 1)]

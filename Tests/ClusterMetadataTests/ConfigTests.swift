@@ -15,7 +15,7 @@ struct ConfigTests {
             guard let value = definition.defaultValue else { continue }
             #expect(try definition.normalized(value) == value, "\(definition.name)")
         }
-        #expect(TopicConfigs.all.count == 36)
+        #expect(TopicConfigs.all.count == 38)
         #expect(TopicConfigs.all.allSatisfy { topic in topic.brokerName.map { BrokerConfigs.definition($0) != nil } ?? true })
     }
 
@@ -52,9 +52,10 @@ struct ConfigTests {
     }
 
     @Test(
-        "addresses with a limit of their own are addresses, each with a number",
+        "addresses with a limit of their own are addresses or host names, each with a number",
         arguments: [
-            ("10.0.0.1:200", true), ("::1:200", true), ("fe80::1:0", true), ("10.0.0.1", false), ("host.example.com:3", false),
+            ("10.0.0.1:200", true), ("::1:200", true), ("fe80::1:0", true), ("10.0.0.1", false), ("host.example.com:3", true),
+            ("a b:3", false),
             ("10.0.0.1:-1", false), ("10.0.0.256:1", false), (":1", false), ("10.0.0.1:many", false),
         ])
     func addresses(text: String, isValid: Bool) {

@@ -25,7 +25,7 @@ import Testing
             }
         }
         for (codec, _) in Repository.messages where !Self.withoutVectors.contains(codec.name) {
-            for version in codec.versions {
+            for version in codec.versions where Self.unrecordedVersions[codec.name] != version {
                 #expect(versions.contains("\(codec.name) \(version)"), "no vector for \(codec.name) v\(version)")
             }
         }
@@ -33,6 +33,12 @@ import Testing
 
     /// Messages of which none have been recorded.
     private static let withoutVectors: Set<String> = ["DescribeQuorumRequest", "DescribeQuorumResponse"]
+
+    /// Versions that are newer than the Kafka release that the vectors come from.
+    private static let unrecordedVersions: [String: Int16] = [
+        "ApiVersionsRequest": 5, "ApiVersionsResponse": 5, "DeleteGroupsRequest": 3, "DeleteGroupsResponse": 3,
+        "TxnOffsetCommitRequest": 6, "TxnOffsetCommitResponse": 6,
+    ]
 
     private func check(_ vector: Vector) throws {
         let name = "\(vector.message) v\(vector.version)"

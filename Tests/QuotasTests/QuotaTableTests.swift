@@ -56,6 +56,8 @@ struct QuotaTableTests {
         #expect(Quota.producedBytes.objection(to: 1000) == nil && Quota.requestTime.objection(to: 0.5) == nil)
         #expect(Quota.fetchedBytes.objection(to: 0.5) == "consumer_byte_rate cannot be a fractional value.")
         #expect(Quota.connections.objection(to: 0) == "Quota connection_creation_rate must be greater than 0")
+        #expect(Quota.producedBytes.objection(to: Double(Int64.max)) == nil)
+        #expect(Quota.connections.objection(to: Double(Int32.max)) == nil)
         #expect(Quota.producedBytes.objection(to: 1e30) == "Proposed value for producer_byte_rate is too large for a LONG.")
         for quota in Quota.allCases {
             for value in [Double.nan, .infinity, -1] { #expect(quota.objection(to: value) != nil, "\(quota) \(value)") }

@@ -11,6 +11,7 @@ import KafkaProtocol
 struct AlterPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
 
+    let cluster: ClusterState
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout AlterPartitionReassignmentsRequest, for access: Access) -> Admission<
@@ -49,7 +50,13 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
                     $0.errorMessage = ErrorCode.policyViolation.message
                 })
         }
-        controllerClient.perform({ image in image.movePartitions(moves, changesFactor: changesFactor) }) { result in
+        // A partition that is assigned to the whole cluster keeps its replicas.
+        let staying = moves.indices.filter { cluster.meansWholeCluster(moves[$0].replicas ?? [], in: request) }
+        controllerClient.perform { image -> MetadataDecision<[OperationError?]> in
+            var moves = moves
+            for index in staying { moves[index].replicas = image.partition(moves[index].topic, moves[index].partition)?.replicas }
+            return image.movePartitions(moves, changesFactor: changesFactor)
+        } done: { result in
             var response = AlterPartitionReassignmentsResponse()
             response.allowReplicationFactorChange = changesFactor
             response.errorMessage = nil

@@ -5,13 +5,14 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DescribeLogDirs, v0-v4 (KIP-113): the disk usage of the partitions on this node.
+/// DescribeLogDirs, v0-v5 (KIP-113): the disk usage of the partitions on this node.
 ///
 /// - v1: throttle time. v2: flexible. v3: a top-level error code.
 /// - v4: size and free bytes of the volume (KIP-827).
+/// - v5: whether the directory is cordoned (KIP-1066). It is while the node is being decommissioned, and so gets no new replicas.
 /// - On request: compaction progress (`IncludeCompaction`, a Martlet extension).
 struct DescribeLogDirsHandler: RequestHandler {
-    static let versions: ClosedRange<Int16> = 0...4
+    static let versions: ClosedRange<Int16> = 0...5
 
     let runtime: CoreRuntime
     let shared: GatewayShared
@@ -59,6 +60,7 @@ struct DescribeLogDirsHandler: RequestHandler {
         directory.totalBytes = space.total
         directory.usableBytes = space.usable
         directory.topics = topics
+        directory.isCordoned = cluster.metadata.state(of: shared.node) == .leaving
         request.respond(DescribeLogDirsResponse.with { $0.results = [directory] })
     }
 }

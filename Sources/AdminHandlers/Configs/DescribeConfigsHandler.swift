@@ -16,6 +16,14 @@ struct DescribeConfigsHandler: RequestHandler {
 
     private typealias Entry = DescribeConfigsResponse.DescribeConfigsResourceResult
 
+    /// What a topic's description depends on.
+    private struct TopicShape: Hashable {
+        let configs: [String: String]
+        let replicas: Int?
+
+        init(_ topic: TopicRecord) { (configs, replicas) = (topic.configs, topic.partitions.first?.replicas.count) }
+    }
+
     static func admit(_ message: inout DescribeConfigsRequest, for access: Access) -> Admission<DescribeConfigsResponse> {
         .without(access.withheld(from: &message.resources, .describeConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
             answer.results += withheld.map { resource, code in
@@ -31,7 +39,7 @@ struct DescribeConfigsHandler: RequestHandler {
         var response = DescribeConfigsResponse()
         let isTooMuch = !request.context.take(work: message.resources.count)
         // Most topics have the same settings, so each distinct set is described only once.
-        var known: [[String: String]: [Entry]] = [:]
+        var known: [TopicShape: [Entry]] = [:]
         response.results = message.resources.map { resource in
             .with {
                 $0.resourceType = resource.resourceType
@@ -53,18 +61,18 @@ struct DescribeConfigsHandler: RequestHandler {
 
     private func entries(
         of resource: DescribeConfigsRequest.DescribeConfigsResource, _ message: DescribeConfigsRequest,
-        _ known: inout [[String: String]: [Entry]], _ context: RequestContext
+        _ known: inout [TopicShape: [Entry]], _ context: RequestContext
     ) throws(OperationError) -> [Entry] {
         guard context.answerBytesMax > 0 else { throw Self.tooMuch }
         let keys = resource.configurationKeys.flatMap { $0.isEmpty ? nil : Set($0) }
         let isTopic = ConfigResourceType(rawValue: resource.resourceType) == .topic
-        let configs = isTopic && keys == nil ? cluster.metadata.topics[resource.resourceName]?.configs : nil
+        let shape = isTopic && keys == nil ? cluster.metadata.topics[resource.resourceName].map(TopicShape.init) : nil
         let entries: [Entry]
-        if let configs, let same = known[configs] {
+        if let shape, let same = known[shape] {
             entries = same
         } else {
             entries = try values(of: resource).filter { keys?.contains($0.definition.name) ?? true }.map { Self.entry($0, message) }
-            if let configs { known[configs] = entries }
+            if let shape { known[shape] = entries }
         }
         guard context.take(answerBytes: entries.reduce(0) { $0 + $1.wireBytes }) else {
             // Use up the budget. Otherwise each later resource would be described in full, only to find out whether it fits.
@@ -83,18 +91,18 @@ struct DescribeConfigsHandler: RequestHandler {
         case .topic:
             if let problem = TopicName.problem(name) { throw OperationError(.invalidTopicName, problem) }
             guard let topic = image.topics[name] else { throw OperationError(.unknownTopic, "The topic '\(name)' does not exist") }
-            return image.describe(topicConfigs: topic.configs, node: node, staticConfigs: statics)
+            return EffectiveConfigs(image, node: node, staticConfigs: statics).describe(topic)
         case .broker where name.isEmpty:
             return image.describeClusterDefaults()
         case .broker:
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             // Only the node itself knows its static settings.
-            guard NodeID(id) == node || NodeID(id) == .singleAddress && shared.hasSingleAddressListeners else {
+            guard NodeID(id) == node || BrokerListing.singleAddressIDs.contains(NodeID(id)) && shared.hasSingleAddressListeners else {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }
             let unlisted = image.facts + MetadataImage.undefinedSettings(in: statics)
-            return (image.describe(brokerConfigsOf: node, staticConfigs: statics) + unlisted)
+            return (EffectiveConfigs(image, node: node, staticConfigs: statics).describeNode() + unlisted)
                 .sorted { $0.definition.name < $1.definition.name }
         case .group:
             guard !name.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }

@@ -31,10 +31,7 @@ struct CreatePartitionsHandler: RequestHandler {
         }
         let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
-        var wanted = message.topics.filter { times[$0.name] == 1 }.map { topic in
-            PartitionIncrease(
-                topic: topic.name, count: topic.count, assignments: topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } })
-        }
+        var wanted = message.topics.filter { times[$0.name] == 1 }.map { increase(of: $0, request) }
         let offline = cluster.offlineNodes
         for index in wanted.indices { wanted[index].offlineNodes = offline }
         let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
@@ -66,6 +63,18 @@ struct CreatePartitionsHandler: RequestHandler {
             guard !validateOnly else { return request.respond(response) }
             leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
         }
+    }
+
+    private func increase(of topic: CreatePartitionsRequest.CreatePartitionsTopic, _ request: Request) -> PartitionIncrease {
+        var assignments = topic.assignments.map { $0.map { $0.brokerIds.map { NodeID($0) } } }
+        // This node may not have applied the topic's creation yet.
+        let added = cluster.metadata.topics[topic.name].map { Int(topic.count) - $0.partitions.count }
+        if let given = assignments, !given.isEmpty, given.count == added ?? given.count,
+            given.allSatisfy({ cluster.meansWholeCluster($0, in: request) })
+        {
+            assignments = nil
+        }
+        return PartitionIncrease(topic: topic.name, count: topic.count, assignments: assignments)
     }
 
     private static func result(

@@ -52,7 +52,7 @@ struct CreateTopicsHandler: RequestHandler {
             return request.respond(CreateTopicsResponse.with { $0.topics = names.map { Self.failure($0, .policyViolation, nil) } })
         }
         let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
-        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { TopicCreation($0, id: topicCreator.newTopicID()) }
+        var wanted = message.topics.filter { counts[$0.name] == 1 }.map { creation(of: $0, request) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
         let (validateOnly, access) = (message.validateOnly, accessControl.access(of: request))
         let charge = MutationCharge(request, quotas: quotas, strictSince: 6, validateOnly: validateOnly)
@@ -87,6 +87,21 @@ struct CreateTopicsHandler: RequestHandler {
         }
     }
 
+    private func creation(of topic: CreateTopicsRequest.CreatableTopic, _ request: Request) -> TopicCreation {
+        var creation = TopicCreation(topic, id: topicCreator.newTopicID())
+        // The client has counted the brokers, and wants a replica on each.
+        if creation.replicationFactor == BrokerListing.singleAddressIDs.count, cluster.listsSpareBrokers(for: request) {
+            creation.replicationFactor = min(creation.replicationFactor, Int16(clamping: cluster.metadata.nodes.count))
+        }
+        let assignments = creation.assignments
+        guard !assignments.isEmpty, creation.partitions == -1, creation.replicationFactor == -1,
+            assignments.allSatisfy({ cluster.meansWholeCluster($0.replicas, in: request) }),
+            assignments.map({ Int($0.partition) }).sorted().elementsEqual(assignments.indices)
+        else { return creation }
+        (creation.partitions, creation.assignments) = (Int32(assignments.count), [])
+        return creation
+    }
+
     private func success(
         _ record: TopicRecord, for access: Access
     ) -> CreateTopicsResponse.CreatableTopicResult {
@@ -100,9 +115,8 @@ struct CreateTopicsHandler: RequestHandler {
             }
             $0.numPartitions = Int32(record.partitions.count)
             $0.replicationFactor = Int16(record.partitions.first?.replicas.count ?? 0)
-            $0.configs = cluster.metadata.describe(
-                topicConfigs: record.configs, node: shared.node, staticConfigs: shared.staticConfigs
-            ).map { config in
+            $0.configs = EffectiveConfigs(cluster.metadata, node: shared.node, staticConfigs: shared.staticConfigs).describe(record).map {
+                config in
                 .with {
                     $0.name = config.definition.name
                     $0.value = config.value

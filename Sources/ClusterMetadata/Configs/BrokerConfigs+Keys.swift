@@ -228,7 +228,7 @@ extension BrokerConfigs {
     )
     package static let maxConnectionsPerIPOverrides = live(
         "max.connections.per.ip.overrides", .string, "", .addressCounts,
-        "Connection limits for single addresses, which override max.connections.per.ip.")
+        "Connection limits for single addresses or host names, which override max.connections.per.ip.")
     package static let connectionsMaxIdle = start(
         "connections.max.idle.ms", .milliseconds(.long), milliseconds(limits.connections.idleMax), .either(-1, orWithin: 1, .max),
         "A connection that sends no request for this long is closed. -1: idle connections stay open.")

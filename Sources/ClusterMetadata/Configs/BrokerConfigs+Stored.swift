@@ -20,6 +20,9 @@ extension BrokerConfigs {
     }
 
     private static let storage: [ConfigDefinition] = [
+        live(
+            "replica.alter.log.dirs.io.max.bytes.per.second", .long, "\(Int64.max)", .atLeast(0),
+            "In Kafka, the rate at which replicas move between the directories of a broker. A Martlet node has one directory."),
         start("process.roles", .list, "broker,controller", .any, "Every Martlet node is both broker and controller."),
         start(
             "broker.session.timeout.ms", .int, "9000", .any,

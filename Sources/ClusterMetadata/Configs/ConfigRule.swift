@@ -70,13 +70,16 @@ package enum ConfigRule: Hashable, Sendable {
         return parts.count == 2 && parts.allSatisfy { !$0.isEmpty && UInt32($0) != nil }
     }
 
-    /// Parses `10.0.0.1:200` or `::1:200`. Host names are rejected, because they would never be resolved.
-    package static func addressCount(_ text: String) -> (address: String, count: Int)? {
+    /// Parses `10.0.0.1:200`, `::1:200` or `app.example.com:200`.
+    package static func addressCount(_ text: String) -> (address: String, count: Int, isHostName: Bool)? {
         guard let colon = text.lastIndex(of: ":"), let count = Int(text[text.index(after: colon)...]), count >= 0 else { return nil }
         let address = text[..<colon]
         let parts = address.split(separator: ".", omittingEmptySubsequences: false)
         let isV4 = parts.count == 4 && parts.allSatisfy { UInt8($0) != nil }
         let isV6 = address.contains(":") && address.allSatisfy { $0.isHexDigit || $0 == ":" || $0 == "." }
-        return isV4 || isV6 ? (String(address), count) : nil
+        let isHostName =
+            parts.allSatisfy { !$0.isEmpty && $0.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) } }
+            && address.contains(where: \.isLetter)
+        return isV4 || isV6 || isHostName ? (String(address), count, isHostName) : nil
     }
 }

@@ -128,6 +128,12 @@ extension TopicConfigs {
             "preallocate", .boolean, "false", broker: "log.preallocate",
             "Whether the file of a new segment is preallocated at its full size."),
         stored(
+            "remote.copy.lag.bytes", .long, "-1", .atLeast(-1), broker: "log.remote.copy.lag.bytes", isToldOnlyWhenSet: true,
+            "In Kafka, the bytes of newer records after which a segment is uploaded. Martlet delays no upload, because restores need them."),
+        stored(
+            "remote.copy.lag.ms", .long, "0", .atLeast(-1), broker: "log.remote.copy.lag.ms", isToldOnlyWhenSet: true,
+            "In Kafka, the age at which a segment is uploaded. Martlet uploads within limits.archive.delay-max-ms."),
+        stored(
             "segment.index.bytes", .int, "10485760", .atLeast(4), broker: "log.index.size.max.bytes",
             "In Kafka, the maximum size of a segment's offset index, in bytes. In Martlet, indexes grow as needed."),
         stored(
@@ -154,9 +160,10 @@ extension TopicConfigs {
 
     private static func stored(
         _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule = .any, broker: String?,
-        coarser: [(name: String, unit: Int64)] = [], _ documentation: String
+        coarser: [(name: String, unit: Int64)] = [], isToldOnlyWhenSet: Bool = false, _ documentation: String
     ) -> Definition {
-        Definition(
-            config: ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation), brokerName: broker, coarser: coarser)
+        var config = ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation)
+        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        return Definition(config: config, brokerName: broker, coarser: coarser)
     }
 }

@@ -1,4 +1,4 @@
-/// The topic settings: all of Kafka 4.2, a later release's limit on decompressed records, and Martlet's own.
+/// The topic settings: all of Kafka 4.2, some of later releases, and Martlet's own.
 package enum TopicConfigs {
     /// A topic's setting, and where its default comes from.
     package struct Definition: Sendable {

@@ -1,5 +1,5 @@
 package import ClusterMetadata
-import Environment
+package import Environment
 package import GroupCoordinator
 import Raft
 package import Replication
@@ -79,7 +79,23 @@ package final class ClusterState {
         return node.rawValue
     }
 
-    /// The one broker that a single-address listener lists, at this node's advertised address. Nil on other listeners.
+    /// Whether the client sees all of ``BrokerListing/singleAddressIDs``. Fewer than three nodes survive no failure anyway.
+    package func listsSpareBrokers(for request: Request) -> Bool {
+        shared.isSingleAddress(request.context.listener) && metadata.nodes.count >= 3
+            && BrokerListing.needsSpareBrokers(request.connection.clientSoftware)
+    }
+
+    /// Whether a client that wants this broker has reached the right node.
+    func serves(_ broker: NodeID, for request: Request) -> Bool { broker == shared.node || meansWholeCluster([broker], in: request) }
+
+    /// Whether these are all brokers of the request's single-address listener. An assignment to them lets the cluster choose.
+    package func meansWholeCluster(_ brokers: [NodeID], in request: Request) -> Bool {
+        shared.isSingleAddress(request.context.listener) && !brokers.isEmpty && Set(brokers).count == brokers.count
+            && brokers.allSatisfy { BrokerListing.singleAddressIDs.contains($0) && metadata.nodes[$0] == nil }
+    }
+
+    /// The broker that leads and coordinates everything on a single-address listener, at this node's advertised address.
+    /// Nil on other listeners.
     func singleBroker(for request: Request) -> ListedNode? {
         guard shared.isSingleAddress(request.context.listener), var record = metadata.nodes[shared.node],
             let endpoint = record.endpoint(listener: request.context.listener.rawValue)
@@ -91,8 +107,16 @@ package final class ClusterState {
     /// The nodes that have the request's listener, in order of id.
     /// - Parameter withAbsent: whether to include nodes that would not respond, as administrators need.
     package func nodes(listedFor request: Request, withAbsent: Bool = false) -> [ListedNode] {
-        if let broker = singleBroker(for: request) { return [broker] }
-        let absent = unlistedNodes
+        if let broker = singleBroker(for: request) {
+            guard listsSpareBrokers(for: request) else { return [broker] }
+            return BrokerListing.singleAddressIDs.map { id in
+                var listed = broker
+                listed.record.id = id
+                return listed
+            }
+        }
+        let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
+        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(shared.nodes.longAbsent)
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)

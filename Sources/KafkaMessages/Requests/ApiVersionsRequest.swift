@@ -4,17 +4,21 @@ public import KafkaProtocol
 
 /// Tells which versions of which APIs are served, and the cluster's features.
 ///
-/// Request, v0 to v4, flexible from v3 on.
+/// Request, v0 to v5, flexible from v3 on.
 public struct ApiVersionsRequest: RequestMessage {
     public typealias Response = ApiVersionsResponse
     public static let apiKey = ApiKey.apiVersions
-    public static let versions: ClosedRange<Int16> = 0...4
+    public static let versions: ClosedRange<Int16> = 0...5
     public static let firstFlexibleVersion: Int16 = 3
 
     /// v3+.
     public var clientSoftwareName: String = ""
     /// v3+.
     public var clientSoftwareVersion: String = ""
+    /// v5+, may be null.
+    public var clusterId: String?
+    /// v5+.
+    public var nodeId: Int32 = -1
 
     public init() {}
 
@@ -22,6 +26,8 @@ public struct ApiVersionsRequest: RequestMessage {
         let flexible = version >= 3
         if version >= 3 { self.clientSoftwareName = try reader.string(flexible) }
         if version >= 3 { self.clientSoftwareVersion = try reader.string(flexible) }
+        if version >= 5 { self.clusterId = try reader.nullableString(flexible) }
+        if version >= 5 { self.nodeId = try reader.int32() }
         if flexible { try reader.skipTags() }
     }
 
@@ -29,6 +35,8 @@ public struct ApiVersionsRequest: RequestMessage {
         let flexible = version >= 3
         if version >= 3 { writer.string(self.clientSoftwareName, flexible) }
         if version >= 3 { writer.string(self.clientSoftwareVersion, flexible) }
+        if version >= 5 { writer.nullableString(self.clusterId, flexible) }
+        if version >= 5 { writer.int32(self.nodeId) }
         if flexible { writer.noTags() }
     }
 }

@@ -4,10 +4,10 @@ public import KafkaProtocol
 
 /// Tells which versions of which APIs are served, and the cluster's features.
 ///
-/// Response, v0 to v4, flexible from v3 on.
+/// Response, v0 to v5, flexible from v3 on.
 public struct ApiVersionsResponse: ThrottledResponse {
     public static let apiKey = ApiKey.apiVersions
-    public static let versions: ClosedRange<Int16> = 0...4
+    public static let versions: ClosedRange<Int16> = 0...5
     public static let firstFlexibleVersion: Int16 = 3
 
     /// All versions.

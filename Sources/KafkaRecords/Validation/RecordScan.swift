@@ -14,8 +14,7 @@ struct RecordScan {
             guard policy.timestampType == .createTime else { return }
             let (low, under) = now.subtractingReportingOverflow(max(0, policy.timestampBeforeMax))
             let (high, over) = now.addingReportingOverflow(max(0, policy.timestampAfterMax))
-            // Reject `Int64.max` even without a limit: the state of a producer with that timestamp would never expire.
-            timestamps = (under ? .min : low)...(over ? .max - 1 : high)
+            timestamps = (under ? .min : low)...(over ? .max : high)
         }
     }
 

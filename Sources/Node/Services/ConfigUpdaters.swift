@@ -29,23 +29,6 @@ final class TopicConfigUpdater: CoreService {
     }
 }
 
-/// Applies the broker configs that limit client connections. Runs on the home core.
-final class ConnectionLimitUpdater: CoreService {
-    private let node: Node
-
-    init(_ node: Node) { self.node = node }
-
-    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        if delta.brokersConfigured { applyLimits(of: image) }
-    }
-
-    func applyLimits(of image: MetadataImage) {
-        var limits = node.configuration.limits
-        limits.adopt(node.configuration.brokerSettings(in: image))
-        node.gateway.connections.adopt(limits.connections)
-    }
-}
-
 extension PartitionSettings {
     /// The settings that all partitions of a topic share. The caller sets the partition's index in ``place``.
     init(of topic: TopicRecord, in image: MetadataImage, on node: NodeConfiguration) {

@@ -36,7 +36,7 @@ final class PresenceWatch: CoreService {
         let silent = node.nodes.silent().filter(node.gateway.leaders.isReplaced)
         let absent = absences.look(for: context.gateway.metadata.nodes.keys, presence, silent: silent, at: now)
         let newlyAbsent = absent.subtracting(node.nodes.absent)
-        node.nodes.note(absent: absent)
+        node.nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
         guard !newlyAbsent.isDisjoint(with: silent) else { return }
         for inbox in node.gateway.inboxes { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }

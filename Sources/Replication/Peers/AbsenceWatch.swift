@@ -8,6 +8,8 @@ public struct AbsenceWatch {
     private var awaySince: [NodeID: Instant] = [:]
     /// Nodes that have been down long enough. They stay here until they are heard from again.
     private var absent: Set<NodeID> = []
+    /// The nodes that are down, but not yet for so long that Kafka would have stopped listing them.
+    public private(set) var recentlyLost: Set<NodeID> = []
 
     /// - Parameters:
     ///   - patience: how long a node may be down. Must be longer than a restart takes.
@@ -24,6 +26,7 @@ public struct AbsenceWatch {
         var since: [NodeID: Instant] = [:]
         for node in nodes where !presence.isHere(node) { since[node] = awaySince[node] ?? now }
         awaySince = since
+        recentlyLost = Set(since.filter { now - $0.value < patience }.keys)
         let longAway = since.filter { node, since in now - since >= (silent.contains(node) ? min(patience, silencePatience) : patience) }
         absent = absent.intersection(since.keys).union(longAway.keys)
         // A node that is cut off from the majority is itself the absent one. It reports only the nodes whose machines refuse connections.

@@ -12,7 +12,7 @@ public final class PeerTable: Sendable {
     }
 
     private let nodes = Mutex<[NodeID: Standing]>([:])
-    private let away = Mutex<Set<NodeID>>([])
+    private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
 
     public init() {}
 
@@ -125,9 +125,14 @@ public final class PeerTable: Sendable {
     }
 
     /// The nodes that are no longer advertised to clients. See ``AbsenceWatch``.
-    public var absent: Set<NodeID> { away.withLock { $0 } }
+    public var absent: Set<NodeID> { away.withLock { $0.all } }
 
-    public func note(absent nodes: Set<NodeID>) { away.withLock { $0 = nodes } }
+    /// Those of ``absent`` that Kafka would not list either.
+    public var longAbsent: Set<NodeID> { away.withLock { $0.long } }
+
+    public func note(absent nodes: Set<NodeID>, recentlyLost: Set<NodeID> = []) {
+        away.withLock { $0 = (nodes, nodes.subtracting(recentlyLost)) }
+    }
 
     /// A copy of all nodes' liveness, so that a caller can decide about many groups without locking each time.
     public func presence(seenBy own: NodeID) -> Presence {

@@ -3,12 +3,13 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// ApiVersions, v0-v4.
+/// ApiVersions, v0-v5.
 ///
 /// - v3: flexible; the client names its software (KIP-511). The connection itself responds to unsupported versions, in the v0 format.
 /// - v4: as v3.
+/// - v5: the client names the cluster and the node that it expects, and must bootstrap again if it has reached another (KIP-1242).
 struct ApiVersionsHandler: RequestHandler {
-    static let versions: ClosedRange<Int16> = 0...4
+    static let versions: ClosedRange<Int16> = 0...5
 
     private let cluster: ClusterState
     /// In order of key, as every client expects.
@@ -43,10 +44,19 @@ struct ApiVersionsHandler: RequestHandler {
                 name: message.clientSoftwareName.prefix(bytesMax: Self.softwareBytesMax),
                 version: message.clientSoftwareVersion.prefix(bytesMax: Self.softwareBytesMax))
         }
+        response.errorCode = checkDestination(of: message, request)
+        guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
         if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
+    }
+
+    private func checkDestination(of message: ApiVersionsRequest, _ request: Request) -> ErrorCode {
+        guard (message.clusterId == nil) == (message.nodeId == -1) else { return .invalidRequest }
+        guard let expected = message.clusterId else { return .none }
+        let isHere = expected == "\(cluster.metadata.clusterID)" && cluster.serves(NodeID(message.nodeId), for: request)
+        return isHere ? .none : .rebootstrapRequired
     }
 
     /// Reports the cluster's feature level as a Kafka feature (KIP-584), the group version, and the transaction version, from which

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DescribeProducers, v0: the idempotent producers in each partition's state (KIP-664).
+/// DescribeProducers, v0: the idempotent producers in each partition's state (KIP-664). Every replica responds.
 struct DescribeProducersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
 

@@ -1,0 +1,53 @@
+package import Environment
+
+/// Describes settings to clients, with the values that follow from the cluster's size and from Raft's majorities. Tools read these to
+/// create topics, and to decide whether another node may stop.
+///
+/// A value that was set on the described resource through the admin API is reported as set. Otherwise tools that reconcile settings would
+/// set it again for ever.
+package struct EffectiveConfigs {
+    private static let minInSync = "min.insync.replicas"
+
+    private let image: MetadataImage
+    private let node: NodeID
+    private let staticConfigs: [String: String]
+
+    package init(_ image: MetadataImage, node: NodeID, staticConfigs: [String: String]) {
+        (self.image, self.node, self.staticConfigs) = (image, node, staticConfigs)
+    }
+
+    /// A topic's settings, sorted by name. They depend only on its own settings and on the replica count of its first partition.
+    package func describe(_ topic: TopicRecord) -> [ConfigValue] {
+        let needed = Self.majority(of: topic.partitions.first?.replicas.count ?? 1)
+        return image.describe(topicConfigs: topic.configs, node: node, staticConfigs: staticConfigs).map {
+            $0.definition.name == Self.minInSync && $0.source != .topic ? Self.replacing($0, with: needed) : $0
+        }
+    }
+
+    /// The node's settings, sorted by name.
+    package func describeNode() -> [ConfigValue] {
+        let factor = Int(image.topicDefaults(node: node, staticConfigs: staticConfigs).replicationFactor)
+        let ofGroups = image.shards?.replicas.count ?? factor
+        let ofTransactions = image.transactionShards?.replicas.count ?? ofGroups
+        let effective = [
+            BrokerConfigs.defaultReplicationFactor.name: factor, Self.minInSync: Self.majority(of: factor),
+            "offsets.topic.replication.factor": ofGroups, "transaction.state.log.replication.factor": ofTransactions,
+            "transaction.state.log.min.isr": Self.majority(of: ofTransactions),
+        ]
+        return image.describe(brokerConfigsOf: node, staticConfigs: staticConfigs).map { config in
+            guard let value = effective[config.definition.name], config.source != .node, config.source != .clusterDefault else {
+                return config
+            }
+            return Self.replacing(config, with: value)
+        }
+    }
+
+    private static func majority(of replicas: Int) -> Int { replicas / 2 + 1 }
+
+    private static func replacing(_ config: ConfigValue, with number: Int) -> ConfigValue {
+        let value = String(number)
+        guard config.value != value else { return config }
+        let synonym = ConfigValue.Synonym(name: config.definition.name, value: value, source: .default)
+        return ConfigValue(definition: config.definition, value: value, source: .default, synonyms: [synonym])
+    }
+}
