@@ -49,8 +49,10 @@ package actor RecordAges {
     fileprivate struct Position: Hashable, Sendable {
         var place: TopicPartition
         var offset: Int64
+        /// Whether the log ends after this offset.
+        var isLast: Bool
 
-        init(_ backlog: Backlog) { (place, offset) = (backlog.place, backlog.offset) }
+        init(_ backlog: Backlog) { (place, offset, isLast) = (backlog.place, backlog.offset, backlog.records == 1) }
     }
 
     /// A record to look up. The topic id tells a topic from a deleted one of the same name.
@@ -67,6 +69,10 @@ package actor RecordAges {
         var isThrottled: Bool
     }
 
+    /// The time of a backlog that has only transaction markers, which no consumer reads. Its age is 0.
+    private static let onlyMarkers = Int64.max
+    /// The bytes that are fetched after a marker. If they are all markers and the log goes on, the last of them supplies the time.
+    private static let markerBytesMax: Int32 = 16 << 10
     private static let concurrentFetches = 8
     /// The cache is emptied when it has more timestamps.
     private static let cachedMax = 20_000
@@ -108,6 +114,8 @@ package actor RecordAges {
                     (left.bytes, isThrottled) = (left.bytes - outcome.cost, isThrottled || outcome.isThrottled)
                     if times.count >= Self.cachedMax { times = [:] }
                     (found[probe.position], times[probe]) = (outcome.time, outcome.time)
+                    // Records may follow the markers later.
+                    if outcome.time == Self.onlyMarkers, !probe.position.isLast { times[probe] = nil }
                 }
             }
             if !open.isEmpty { measurement.isOverBudget = true }
@@ -179,13 +187,15 @@ package actor RecordAges {
     }
 
     /// Only the first partition of a fetch gets a batch that exceeds the size limit, so each probe needs its own request.
-    private static func fetch(_ probe: Probe, waitMs: Int32, _ client: KafkaClient) async throws(KafkaClientError) -> Outcome {
-        let (place, offset) = (probe.position.place, probe.position.offset)
+    private static func fetch(_ probe: Probe, afterMarker next: Int64? = nil, waitMs: Int32, _ client: KafkaClient)
+        async throws(KafkaClientError) -> Outcome
+    {
+        let (place, offset, bytesMax) = (probe.position.place, next ?? probe.position.offset, next == nil ? 1 : markerBytesMax)
         var topic = FetchRequest.FetchTopic()
         (topic.topic, topic.topicId) = (place.topic, probe.topicID)
-        topic.partitions = [.with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, 1) }]
+        topic.partitions = [.with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, bytesMax) }]
         var request = FetchRequest()
-        (request.topics, request.minBytes, request.maxBytes, request.maxWaitMs) = ([topic], 1, 1, waitMs)
+        (request.topics, request.minBytes, request.maxBytes, request.maxWaitMs) = ([topic], 1, bytesMax, waitMs)
         let response = try await client.send(
             request, to: .node(probe.leader), timeout: client.options.requestTimeout + .milliseconds(waitMs))
         let data = response.responses.first?.partitions.first
@@ -195,14 +205,23 @@ package actor RecordAges {
             throw .refused(code, about: "partition \(place)", detail: nil)
         }
         var outcome = Outcome(cost: emptyFetchCost, isThrottled: response.throttleTimeMs > 0)
-        guard let bytes = data?.records?.buffer, bytes.readableBytes > 0 else { return outcome }
+        guard var bytes = data?.records?.buffer, bytes.readableBytes > 0 else { return outcome }
         outcome.cost = bytes.readableBytes
+        var header: RecordBatchHeader
         do throws(RecordsError) {
-            outcome.time = try RecordBatchHeader(parsing: bytes).timestamp(near: offset)
+            header = try RecordBatchHeader(parsing: bytes)
+            while header.isControl, bytes.readableBytes >= header.sizeInBytes + RecordBatchHeader.byteCount {
+                bytes.moveReaderIndex(forwardBy: header.sizeInBytes)
+                header = try RecordBatchHeader(parsing: bytes)
+            }
         } catch {
             // The message formats from before Kafka 0.11 have no batch header.
             outcome.time = -1
+            return outcome
         }
+        let isAtEnd = probe.position.isLast || header.nextOffset >= data?.highWatermark ?? 0
+        if header.isControl, !isAtEnd, next == nil { return try await fetch(probe, afterMarker: header.nextOffset, waitMs: waitMs, client) }
+        outcome.time = header.isControl && isAtEnd ? onlyMarkers : header.timestamp(near: offset)
         return outcome
     }
 }

@@ -137,3 +137,29 @@ def test_a_user_who_may_not_read_the_topic_gets_the_lag_without_ages(new_node: C
     assert listed(node, "payroll")["lag"] == 4
     text = node.martlet("groups", "describe", "payroll")
     assert "total lag: 4" in text and "needs Read on the topic: salaries" in text
+
+
+def test_transaction_markers_have_no_age(new_node: Callable[..., Node]) -> None:
+    martlet, topic, name = new_node(), fresh("t"), fresh("g")
+
+    def ages() -> tuple[int, float]:
+        return listed(martlet, name)["ageMs"], by_partition(Metrics(martlet), "martlet_group_lag_seconds", name)[0]
+
+    with Wire(martlet.host, martlet.port) as wire:
+        assert wire.create_topic(topic, 1) == 0
+        producers = [Producer({"bootstrap.servers": martlet.address, "transactional.id": fresh("x")}) for _ in range(2)]
+        for producer in producers:
+            producer.init_transactions(DEADLINE)
+            producer.begin_transaction()
+            producer.produce(topic, b"x")
+            assert producer.flush(DEADLINE) == 0
+        assert wire.commit(name, topic, {0: 2}) == [0]
+    for markers, producer in enumerate(producers, 1):
+        producer.commit_transaction(DEADLINE)
+        until("the marker is written", lambda: listed(martlet, name)["lag"] == markers)
+        assert ages() == (0, 0)
+    martlet.stop()
+    martlet.start()
+    assert ages() == (0, 0), "the markers are read from the disk"
+    produce(martlet, topic, {0: 1}, lambda _: 2)
+    until("the next record counts", lambda: (found := ages())[0] // HOUR_MS == found[1] // 3600 == 2)

@@ -79,6 +79,12 @@ struct RebalanceStoryTests {
         #expect(RebalanceStory.advice(for: [expiry, expiry, expiry, join]).first?.hasPrefix("3 of the last 4") == true)
     }
 
+    @Test func onlyMembersThatAreReplacedCountAsChurn() {
+        let (join, leave) = (RebalanceStory(rebalance([1])), RebalanceStory(rebalance([2])))
+        #expect(RebalanceStory.advice(for: [join, join, join, leave, leave, leave]).isEmpty)
+        #expect(RebalanceStory.advice(for: [join, leave, join, leave, join]).count == 1)
+    }
+
     @Test func timesAreToldInTheUnitPeopleThinkIn() {
         #expect(
             [0, 999, 1000, 45_999, 599_999, 600_000].map { RebalanceStory.span($0) } == [

@@ -64,7 +64,7 @@ extension AdminRouter {
                     guard let time else { continue }
                     lags.times[entry] = time.milliseconds
                     // Cache exact timestamps: they never change, and most groups are idle most of the time.
-                    if time.isExact { self.scrapes.value.times[place] = time.milliseconds }
+                    if time.isExact || time == .onlyMarkers { self.scrapes.value.times[place] = time.milliseconds }
                 }
                 if self.scrapes.value.times.count > 2 * lags.times.count + 1000 { self.scrapes.value.times = [:] }
                 return measured.with(lags)

@@ -3,6 +3,7 @@ import Environment
 import GroupCoordinator
 import KafkaProtocol
 import Node
+import RecordLog
 import Storage
 
 /// Consumer lag: one entry for each committed offset, and then one for each assigned partition without one, in the order of the metrics
@@ -117,7 +118,8 @@ struct Lags: Sendable {
             // Deleted records do not count as lag. An offset past the log end was committed manually, and has no lag.
             let place = PartitionOffset(group: partitions[partition].group, offset: Swift.max(offset, partitions[partition].start))
             lag = Swift.max(0, partitions[partition].end - place.offset)
-            if lag > 0, let cached = known[place] {
+            // Records may have followed a cached transaction marker, unless it is still the last entry of the log.
+            if lag > 0, let cached = known[place], lag == 1 || cached != RecordTime.onlyMarkers.milliseconds {
                 time = cached
             } else if lag > 0 {
                 lookups.places.append(place)

@@ -113,9 +113,22 @@ package struct RebalanceStory: Encodable, Equatable {
         var counts: [String: Int] = [:]
         // Joins and leaves have the same advice, so they count together.
         for kind in stories.compactMap(\.causes.first?.kind) { counts[kind == "memberLeft" ? "memberJoined" : kind, default: 0] += 1 }
+        // A group that starts, grows or shuts down has joins or leaves, but no churn.
+        if replacements(in: stories) < 2 { counts["memberJoined"] = nil }
         return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.filter { $0.value >= 3 }.compactMap { kind, count in
             Cause.advice[kind].map { "\(count) of the last \(stories.count) rebalances: \($0)" }
         }
+    }
+
+    /// The number of members that joined in place of one that had gone.
+    private static func replacements(in stories: [RebalanceStory]) -> Int {
+        let departures: Set = ["memberLeft", "sessionExpired", "disconnected", "notRejoined", "notSynced", "notRevoked"]
+        var (gone, replaced) = (0, 0)
+        for cause in stories.flatMap(\.causes) {
+            if departures.contains(cause.kind) { gone += 1 }
+            if cause.kind == "memberJoined", replaced < gone { replaced += 1 }
+        }
+        return replaced
     }
 
     package static func span(_ milliseconds: Int64) -> String {

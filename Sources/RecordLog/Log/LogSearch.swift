@@ -66,12 +66,20 @@ package struct LogSearch: Sendable {
         return LogRead(baseOffset: first.header.baseOffset, nextOffset: next, byteCount: region.count, body: .file(region))
     }
 
-    /// See ``PartitionLog/time(ofRecordAt:readingFiles:)``.
-    package mutating func time(ofRecordAt offset: Int64) throws(RecordLogError) -> RecordTime? {
+    /// See ``PartitionLog/time(ofRecordAt:readingFiles:)``. If markers end the segment but not the log, the last one supplies the time.
+    package mutating func time(ofRecordAt offset: Int64, logEnd: Int64) throws(RecordLogError) -> RecordTime? {
         guard !segments.isEmpty else { return nil }
         let segment = segments[0]
-        return try segments[0].searching { index, file throws(RecordLogError) in
-            try segment.batch(at: offset, index, file)?.header.time(at: offset)
+        return try segments[0].searching { index, file throws(RecordLogError) -> RecordTime? in
+            guard var batch = try segment.batch(at: offset, index, file) else { return nil }
+            var scanner = BatchScanner(file, of: segment, from: batch.end, offset: batch.header.nextOffset)
+            var skipped = 0
+            while batch.header.isControl, skipped < RecordTime.skippedMarkersMax {
+                guard batch.header.nextOffset < logEnd else { return .onlyMarkers }
+                guard let next = try scanner.next() else { break }
+                (batch, skipped) = (next, skipped + 1)
+            }
+            return batch.header.time(at: offset)
         }
     }
 }

@@ -7,6 +7,11 @@ package struct RecordTime: Hashable, Sendable {
     /// False if the timestamp belongs to an earlier record of the same segment.
     package var isExact: Bool
 
+    /// Only transaction markers follow the offset so far. The time is in the future, so its age counts as 0.
+    package static let onlyMarkers = RecordTime(milliseconds: .max, isExact: false)
+    /// A lookup skips this many markers in a row, and then takes the next batch as it is.
+    static let skippedMarkersMax = 256
+
     package init(milliseconds: Int64, isExact: Bool) {
         self.milliseconds = milliseconds
         self.isExact = isExact
@@ -15,7 +20,7 @@ package struct RecordTime: Hashable, Sendable {
 
 extension PartitionLog {
     /// The timestamp of the first record at or after `offset`. Only the batch header is read, so a record in the middle of a batch gets the
-    /// batch's maximum timestamp.
+    /// batch's maximum timestamp. Transaction markers are skipped, because no consumer reads them.
     ///
     /// - Parameter readingFiles: whether a few kB may be read from the disk if the batch is not in memory. If false, the segment's index
     ///   supplies the timestamp of an earlier record.
@@ -23,12 +28,25 @@ extension PartitionLog {
     package func time(ofRecordAt offset: Int64, readingFiles: Bool) throws(RecordLogError) -> RecordTime? {
         let offset = max(offset, startOffset)
         guard offset < endOffset else { return nil }
-        if let header = tail.header(ofBatchAt: offset) { return header.time(at: offset) }
+        if let time = tail.time(ofRecordAt: offset, logEnd: endOffset) { return time }
         guard let segment = segment(holding: offset) else { return nil }
         guard readingFiles else { return RecordTime(milliseconds: segment.timeNotAfter(offset), isExact: false) }
         var search = search(from: offset)
         defer { adopt(search) }
-        return try search.time(ofRecordAt: offset)
+        return try search.time(ofRecordAt: offset, logEnd: endOffset)
+    }
+}
+
+extension TailCache {
+    /// Nil if the record is not in memory.
+    fileprivate func time(ofRecordAt start: Int64, logEnd: Int64) -> RecordTime? {
+        var (offset, skipped) = (start, 0)
+        while let header = header(ofBatchAt: offset) {
+            guard header.isControl, skipped < RecordTime.skippedMarkersMax else { return header.time(at: offset) }
+            guard header.nextOffset < logEnd else { return .onlyMarkers }
+            (offset, skipped) = (header.nextOffset, skipped + 1)
+        }
+        return nil
     }
 }
 

@@ -30,7 +30,7 @@ extension EmbeddedEngine {
             if let time = Self.timeInArchive(at: place.offset, of: partition) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
-                guard let time, !time.isExact, searches < searchesMax else { return .known(time) }
+                guard let time, !time.isExact, time != .onlyMarkers, searches < searchesMax else { return .known(time) }
                 searches += 1
                 return Self.search(forTimeAt: place.offset, of: partition, near: time)
             } catch {
@@ -50,12 +50,12 @@ extension EmbeddedEngine {
     private static func search(forTimeAt offset: Int64, of partition: PartitionState, near: RecordTime) -> RecordTimeLookup {
         let offset = max(offset, partition.logStart)
         let (search, finished) = partition.detachedSearch(from: offset)
-        let (environment, group) = (partition.environment, partition.group)
+        let (environment, group, logEnd) = (partition.environment, partition.group, partition.log.endOffset)
         return .search {
             var search = search
             defer { finished.set(search) }
             do throws(RecordLogError) {
-                return try search.time(ofRecordAt: offset)
+                return try search.time(ofRecordAt: offset, logEnd: logEnd)
             } catch {
                 environment.log(.warning, "Raft group \(group): cannot read the timestamp of a record: \(error)")
                 return near
