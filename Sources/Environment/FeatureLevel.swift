@@ -70,6 +70,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let journalWitnesses = FeatureLevel(11)
     /// A transaction marker names the transaction that it ends.
     public static let namedMarkers = FeatureLevel(11)
+    /// Committed offsets have the id of their topic. All nodes serve TxnOffsetCommit v6 and DeleteGroups v3.
+    public static let offsetTopicIDs = FeatureLevel(11)
     /// The scrubber compares checksums between replicas.
     public static let replicaComparison = FeatureLevel(11)
     /// Nodes report to each other whether they are fit to lead.

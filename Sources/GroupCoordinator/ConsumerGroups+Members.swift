@@ -59,6 +59,16 @@ extension ConsumerGroups {
         if let member = group.members[member] { consumer.heartbeats.release(member, in: group, &decision) }
     }
 
+    /// Notes that a member's connection has closed. This shortens no session: `disconnected` follows if it may.
+    /// - Parameter isProxied: whether the connection is known to have come through a load balancer or a tunnel.
+    package func connectionClosed(_ connection: ConnectionID, member id: String, of name: String, at closedAt: Instant, isProxied: Bool) {
+        guard let group = consumer.table.live[name] else {
+            return classic.liveness.connectionClosed(connection, member: id, of: name, at: closedAt, isProxied: isProxied)
+        }
+        guard let member = group.members[id], member.connection?.id == connection, member.loss == nil else { return }
+        member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
+    }
+
     package func disconnected(
         _ connection: ConnectionID, member: String, of name: String, closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
     ) {

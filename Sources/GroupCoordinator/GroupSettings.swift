@@ -13,6 +13,8 @@ package struct GroupSettings: Equatable, Sendable {
     /// `offsets.retention.check.interval.ms`.
     package var expiryInterval: Duration
 
+    /// `group.initial.rebalance.delay.ms`.
+    package var initialRebalanceDelay = Duration.zero
     package init(
         sessionTimeoutMilliseconds: ClosedRange<Int32>, membersMax: Int32, offsetMetadataMax: Int, offsetsRetentionMilliseconds: Int64,
         historyRetentionMilliseconds: Int64, expiryInterval: Duration

@@ -74,7 +74,7 @@ final class GroupShardState {
     /// Must run before the change is replayed, because the end of a transaction removes its list of groups.
     private func noteUncopied(_ change: GroupRecord.Change, of group: String) {
         switch change {
-        case .offsets, .offsetsRemoved, .deleted: uncopied?.note(group)
+        case .offsets, .offsetsRemoved, .offsetOrigin, .deleted: uncopied?.note(group)
         case .history: break
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }

@@ -41,6 +41,7 @@ extension GroupSettings {
             offsetsRetentionMilliseconds: settings[BrokerConfigs.offsetsRetention].components.seconds * 1000,
             historyRetentionMilliseconds: settings[BrokerConfigs.offsetsHistoryRetention].components.seconds * 1000,
             expiryInterval: settings[BrokerConfigs.offsetsRetentionCheckInterval])
+        initialRebalanceDelay = settings[BrokerConfigs.groupInitialRebalanceDelay]
     }
 }
 

@@ -125,7 +125,10 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     committed = {group: cluster.nodes[2].martlet("groups", "export", group) for group, _ in wanted}
     for group, name in (("readers", "groups/readers.json"), ("höhere/Gruppe", "groups/h~C3~B6here~2FGruppe.json")):
         exported = re.sub(r'"cluster":"[^"]+",', "", committed[group])
-        until(lambda: read_object(seaweed.endpoint, "records", f"test/{name}") == exported, f"{name} has not what {group} has committed")
+        until(
+            lambda: re.sub(r',"topicId":"[^"]+"', "", read_object(seaweed.endpoint, "records", f"test/{name}") or "") == exported,
+            f"{name} has not what {group} has committed",
+        )
     for load in loads:
         wait_until_archived(cluster.nodes, load.topic)
     for node in cluster.nodes:

@@ -94,11 +94,12 @@ def test_members_come_and_go_and_each_record_is_processed_once(martlet: Node, li
 @pytest.mark.measures
 def test_a_killed_member_is_replaced_before_its_session_ends(martlet: Node) -> None:
     with Group(martlet, "confluent", protocol="consumer") as group:
-        survivor, *victims = members = [join(group, "java"), join(group, "java", alone=True), join(group, "confluent")]
+        members = [join(group, "java"), join(group, "java", alone=True), join(group, "confluent")]
         group.wait_shared(members)
-        for victim in victims:
-            victim.kill()
-        group.wait_shared([survivor], timeout=SESSION / 2)
+        # One at a time: members that disconnect together keep their sessions.
+        while len(members) > 1:
+            members.pop().kill()
+            group.wait_shared(members, timeout=SESSION / 2)
         group.check_ownership()
 
 

@@ -147,3 +147,17 @@ def test_what_an_owner_has_not_restored_waits_for_a_later_run_or_owner(new_node:
     third.martlet("users", "delete", "alice")
     restore(third, "--latest")
     assert "alice" not in third.martlet("users", "list")
+
+
+def test_an_offset_file_from_before_a_topics_recreation_does_not_apply_to_it(new_node: NewNode, store: FaultyStore) -> None:
+    lost = start_with_readers(new_node, store, CONFIG)
+    older = take(store, "groups/")
+    lost.martlet("topics", "delete", "x")
+    Confluent(lost.address).create_topic("x", 1, TIERED)
+    write(lost, "x", [b"d", b"e"])
+    flush(lost)
+    lost.kill()
+    put(store, older)
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    restore(node, "--latest")
+    assert offsets(node) == {"y": 1}

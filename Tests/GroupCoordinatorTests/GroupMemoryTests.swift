@@ -104,7 +104,7 @@ import Testing
         let code = fill { number in
             let (transaction, answer) = (GroupTransaction(producerID: Int64(number), number: 1), Answer<TxnOffsetCommitResponse>())
             transactions.append(transaction)
-            coordinator.perform { $0.offsets.commit(request, in: transaction, from: client, reply: answer.reply, &$1) }
+            coordinator.perform { $0.offsets.commit(request, version: 5, in: transaction, from: client, reply: answer.reply, &$1) }
             return answer.value?.topics.first?.partitions.first?.errorCode
         }
         #expect(code == .invalidCommitOffsetSize)

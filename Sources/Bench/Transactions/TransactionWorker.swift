@@ -101,7 +101,8 @@ struct TransactionWorker: Sendable {
             ]
         }
         return try await transactions.insist {
-            try await groupCoordinator.send(request)
+            // Later versions identify topics by id.
+            try await groupCoordinator.send(request, newest: 5)
         } code: { response in
             response.topics.lazy.flatMap(\.partitions).map(\.errorCode).first { !$0.isNone } ?? .none
         }.retries

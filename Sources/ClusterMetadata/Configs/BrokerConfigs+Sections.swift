@@ -73,7 +73,8 @@ extension BrokerConfigs {
 
     private static let groups: [ConfigDefinition] = [
         groupMinSessionTimeoutMilliseconds.definition, groupMaxSessionTimeoutMilliseconds.definition, groupMaxSize.definition,
-        groupResetOperation.definition, offsetMetadataMaxBytes.definition, offsetsRetention.definition,
+        groupInitialRebalanceDelay.definition, groupResetOperation.definition, offsetMetadataMaxBytes.definition,
+        offsetsRetention.definition,
         offsetsRetentionCheckInterval.definition, offsetsHistoryRetention.definition,
     ]
 

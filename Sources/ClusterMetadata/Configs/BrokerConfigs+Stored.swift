@@ -35,10 +35,6 @@ extension BrokerConfigs {
             "In Kafka, the number of partitions of the offsets topic. In Martlet, coordinators are separate Raft groups: see limits.groups.shards."
         ),
         start("offsets.topic.replication.factor", .short, "3", .atLeast(1), "In Kafka, the replication factor of the offsets topic."),
-        start(
-            "group.initial.rebalance.delay.ms", .int, "3000", .atLeast(0),
-            "In Kafka, how long the first member of an empty group waits for other members. In Martlet, it waits while others keep joining, for at most 100 ms."
-        ),
     ]
 
     private static let threads: [ConfigDefinition] = [

@@ -9,6 +9,7 @@ package struct ArchivedOffsets {
     private struct File {
         /// Whether the present owner's index names it. Otherwise an earlier cluster may have left it.
         var isIndexed: Bool
+        var topicID: String?
         var offsets: RecoveryPoint.GroupOffsets
     }
 
@@ -61,7 +62,8 @@ package struct ArchivedOffsets {
             guard let group = lines.first?.group else { throw OffsetLine.Malformed("it names no group") }
             for (topic, lines) in Dictionary(grouping: lines, by: \.topic) {
                 let offsets = lines.map { RecoveryPoint.Offset(partition: $0.partition, offset: $0.offset, metadata: $0.metadata ?? "") }
-                files[topic, default: []].append(File(isIndexed: isIndexed, offsets: .init(group: group, topic: topic, offsets: offsets)))
+                files[topic, default: []].append(
+                    File(isIndexed: isIndexed, topicID: lines.first?.topicId, offsets: .init(group: group, topic: topic, offsets: offsets)))
             }
         } catch {
             let loss = "\(name) is not a file of offsets: \(error)"
@@ -84,7 +86,9 @@ package struct ArchivedOffsets {
         guard entry.standing == .current, isOwners || saved == nil else { return found }
         // After a restore, the files that the owner has not written belong to the earlier cluster's topics.
         let usesAll = !isOwners || handover == nil
-        found.newest += (files[topic.name] ?? []).filter { usesAll || $0.isIndexed }.map(\.offsets)
+        // A file may be older than the recreation of its topic. The manifest has a restored topic's original id, which no file has.
+        let own = (files[topic.name] ?? []).filter { topic.isRestored || $0.topicID ?? topic.id == topic.id }
+        found.newest += own.filter { usesAll || $0.isIndexed }.map(\.offsets)
         let others = usesAll ? otherLosses : []
         found.losses += (indexedLosses.prefix(Self.lossesMax) + others.prefix(Self.lossesMax)).prefix(Self.lossesMax)
         let more = indexedLosses.count + others.count - Self.lossesMax

@@ -3,8 +3,7 @@ public struct GroupLimits: Sendable {
     public var shards = 48
     /// How long a rebalance of an empty group waits for further members after each one that joins.
     public var joinQuiet: Duration = .milliseconds(5)
-    /// The longest that a rebalance of an empty group waits for further members. Kafka's `group.initial.rebalance.delay.ms` always waits 3
-    /// s.
+    /// The longest that a rebalance of an empty group waits for further members. `group.initial.rebalance.delay.ms` overrides it.
     public var joinWaitMax: Duration = .milliseconds(100)
     /// The longest that a heartbeat response is delayed. The delay never exceeds three tenths of the session timeout.
     public var heartbeatHoldMax: Duration = .milliseconds(2900)
@@ -71,7 +70,7 @@ public struct GroupLimits: Sendable {
     public var heartbeatRateMax = 2400
     /// How long a rebalance of the consumer protocol may stall before the cluster's health reports it.
     public var rebalanceStallMax: Duration = .seconds(120)
-    /// How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be gone.
+    /// How long a member has to reconnect if its connection closes and its client is not known to be gone.
     /// librdkafka waits up to 10 s between attempts.
     public var reconnectWait: Duration = .seconds(12)
     /// The largest assignment that a core computes itself, counted in members, partitions and subscribed topics. A larger one is computed

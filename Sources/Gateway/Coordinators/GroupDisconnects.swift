@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import GroupCoordinator
 import PeerCalls
@@ -25,6 +26,7 @@ final class GroupDisconnects {
     private let coordinatorClient: CoordinatorClient
     private let clientTracer: ClientTracer
 
+    private let proxyProtocolListeners: [String]
     /// Open connections that members use. Other connections, such as those of admin clients and producers, may close at any time.
     private(set) var memberConnectionCount = 0
     /// How many connections of members have closed since `windowStart`.
@@ -35,6 +37,7 @@ final class GroupDisconnects {
 
     init(runtime: CoreRuntime, shared: GatewayShared, coordinatorClient: CoordinatorClient, clientTracer: ClientTracer) {
         (self.runtime, self.shared, self.coordinatorClient, self.clientTracer) = (runtime, shared, coordinatorClient, clientTracer)
+        proxyProtocolListeners = BrokerConfigs.proxyProtocolListeners.value(in: shared.staticConfigs).map { $0.uppercased() }
     }
 
     /// Notes that a member uses the request's connection.
@@ -74,6 +77,12 @@ final class GroupDisconnects {
         guard let session, !session.members.isEmpty else { return }
         memberConnectionCount -= 1
         guard reason.isByClient else { return }
+        let (id, isProxied) = (connection.id, isProxied(connection))
+        for member in session.members {
+            coordinatorClient.notifyGroup(member.group) { groups, _ in
+                groups.connectionClosed(id, member: member.id, of: member.group, at: now, isProxied: isProxied)
+            }
+        }
         if now - windowStart > Self.stormWindow {
             windowStart = now
             closedInWindow = 0
@@ -85,6 +94,11 @@ final class GroupDisconnects {
                 wasForAll: connection.fetches.hasFetched))
         guard unreported.count == 1 else { return }
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
+    }
+
+    private func isProxied(_ connection: Connection) -> Bool {
+        connection.isForwarded || shared.isSingleAddress(connection.listener)
+            || proxyProtocolListeners.contains(connection.listener.rawValue.uppercased())
     }
 
     private func releaseHeartbeat(of member: GroupSession.Member) {

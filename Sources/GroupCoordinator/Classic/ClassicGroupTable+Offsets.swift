@@ -26,7 +26,7 @@ extension ClassicGroupTable {
 
     func validateTransactionalCommit(to name: String, by committer: Committer, at now: Instant) -> ErrorCode? {
         if committer.isAnonymous { return nil }
-        let refusal = validateCommit(to: name, by: committer, version: 0, at: now)
+        let refusal = validateCommit(to: name, by: committer, version: .max, at: now)
         // The offsets of records that were read before the rebalance are committed together with the transaction's output.
         return refusal == .rebalanceInProgress ? nil : refusal
     }

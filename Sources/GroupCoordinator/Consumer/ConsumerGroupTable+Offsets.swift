@@ -10,7 +10,7 @@ extension ConsumerGroupTable {
         guard let group = live[name] else { return committer.generation < 0 ? nil : .unknownMemberId }
         guard let member = group.logged.members[committer.member] else { return .unknownMemberId }
         if let version, version < 9, member.info.classic == nil { return .unsupportedVersion }
-        let stale: ErrorCode = version == nil || member.info.classic != nil ? .illegalGeneration : .staleMemberEpoch
+        let stale: ErrorCode = member.info.classic != nil ? .illegalGeneration : .staleMemberEpoch
         guard !member.isAway, committer.generation >= 0, committer.generation <= member.progress.epoch else { return stale }
         if committer.generation == member.progress.epoch || state.mutant == .staleMemberEpochCommits { return nil }
         var held: Set<GroupPartition> = []

@@ -94,6 +94,7 @@ struct ConsumerRoster {
     func expiryPassed(of member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         let (deadline, kind) = member.expiry
         guard deadline <= decision.now else { return table.armExpiry(of: member, in: group) }
+        if kind == .disconnected, !isProvenDead(member, in: group, at: decision.now) { return table.armExpiry(of: member, in: group) }
         let logged = group.logged(member)
         let waited: Duration =
             switch kind {
@@ -105,6 +106,17 @@ struct ConsumerRoster {
     }
 
     // MARK: - Closed connections
+
+    /// If not, it extends the member's absence, or ends it if no evidence can follow.
+    private func isProvenDead(_ member: LiveConsumer, in group: LiveConsumerGroup, at now: Instant) -> Bool {
+        guard let loss = member.loss, !loss.isInconclusive else {
+            member.absence = nil
+            return false
+        }
+        if loss.provesDeath(given: group.members.unordered.lazy.compactMap(\.witness), state.limits, at: now) { return true }
+        member.absence?.until = now + ConnectionLoss.recheckInterval
+        return false
+    }
 
     /// Shortens the wait for a member whose connection has closed. Any request from the member restores its full session.
     /// - Parameter isGone: the client had several connections and has none left, so it is presumed dead. Any other client gets the time

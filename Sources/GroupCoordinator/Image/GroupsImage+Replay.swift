@@ -22,6 +22,10 @@ extension GroupsImage {
         case .offsetsRemoved(let partitions):
             groups[record.group]?.offsets.remove(partitions)
             transactional.remove(partitions, of: record.group)
+        case .offsetOrigin(let origin, let topic):
+            featureLevel = max(featureLevel, .offsetTopicIDs)
+            groups[record.group]?.offsets.setOrigin(origin, of: topic)
+            transactional.setOrigin(origin, of: topic, in: record.group)
         case .deleted:
             groups[record.group] = nil
             transactional.remove(record.group)
@@ -38,7 +42,7 @@ extension GroupsImage {
         case .transactionEnded(let transaction, let commits, let time):
             featureLevel = max(featureLevel, FeatureLevel.transactions)
             for (group, offsets) in transactional.end(transaction, commits: commits, at: time) where commits {
-                groups[group, default: GroupImage(createdAt: time)].offsets.set(offsets.changes)
+                groups[group, default: GroupImage(createdAt: time)].offsets.merge(offsets)
             }
         }
     }

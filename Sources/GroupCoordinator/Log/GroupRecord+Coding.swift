@@ -15,12 +15,13 @@ extension GroupRecord {
         case transactionEnded = 9
         case latestPendingOffsets = 10
         case consumer = 11
+        case offsetOrigin = 12
         case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
-    /// Version 3 added their write order, groups of the consumer protocol, and the offset history.
-    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder)
+    /// Version 3 added their write order, groups of the consumer protocol, and the offset history. Version 4 added topic ids.
+    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs)
 
     package func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
@@ -55,6 +56,10 @@ extension GroupRecord {
         case .offsetsRemoved(let partitions):
             packed.begin(.offsetsRemoved, group)
             packed.partitions(partitions)
+        case .offsetOrigin(let origin, let topic):
+            packed.begin(.offsetOrigin, group)
+            packed.origin(origin)
+            packed.text(topic)
         case .deleted: packed.begin(.deleted, group)
         case .history(let change):
             packed.begin(.history, group)
@@ -113,6 +118,7 @@ extension GroupRecord {
             let (changes, time) = try packed.offsets()
             change = .offsets(changes, at: time)
         case .offsetsRemoved: change = .offsetsRemoved(try packed.partitions())
+        case .offsetOrigin: change = .offsetOrigin(try packed.origin(), topic: try packed.text())
         case .deleted: change = .deleted
         case .history: change = .history(try packed.historyChange())
         case .transactionalOffsets:

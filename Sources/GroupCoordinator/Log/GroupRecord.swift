@@ -27,6 +27,8 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.
         case offsetsRemoved([GroupPartition])
+        /// The origin of the group's committed and pending offsets for the topic, where they have none. Since feature level 11.
+        case offsetOrigin(OffsetOrigin, topic: String)
         /// The group and its offsets are gone. Its offset history stays.
         case deleted
         /// A change to the group's offset history. The group need not exist. Since feature level 10.

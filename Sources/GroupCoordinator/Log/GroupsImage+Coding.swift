@@ -79,6 +79,10 @@ extension PackedWriter {
         signed(first.milliseconds)
         for topic in offsets.topics {
             text(topic.name)
+            if version >= 4 {
+                flag(topic.origin != nil)
+                if let known = topic.origin { origin(known) }
+            }
             count(topic.partitions.count)
             for entry in topic.partitions { offset(entry.offset, of: entry.partition, near: first) }
         }
@@ -197,6 +201,7 @@ extension PackedReader {
             let name = try commonText()
             try inOrder(table.topics.last?.name, name)
             var topic = OffsetTable.Topic(name: name, partitions: [])
+            if version >= 4, try flag() { topic.origin = try origin() }
             let partitions = try count(elementBytes: 6)
             guard partitions > 0 else { throw EntryCodingError(description: "a topic without offsets") }
             topic.partitions.reserveCapacity(partitions)

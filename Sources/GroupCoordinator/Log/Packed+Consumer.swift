@@ -158,7 +158,7 @@ extension PackedWriter {
         }
     }
 
-    private mutating func uuid(_ id: KafkaUUID) {
+    mutating func uuid(_ id: KafkaUUID) {
         unsigned(id.high)
         unsigned(id.low)
     }
@@ -286,5 +286,5 @@ extension PackedReader {
         return topics
     }
 
-    private mutating func uuid() throws(EntryCodingError) -> KafkaUUID { KafkaUUID(high: try unsigned(), low: try unsigned()) }
+    mutating func uuid() throws(EntryCodingError) -> KafkaUUID { KafkaUUID(high: try unsigned(), low: try unsigned()) }
 }

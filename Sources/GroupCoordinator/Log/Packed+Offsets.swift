@@ -40,6 +40,11 @@ extension PackedWriter {
         optionalNumber(offset.expiresAt.map { $0.milliseconds &- time.milliseconds })
     }
 
+    mutating func origin(_ origin: OffsetOrigin) {
+        uuid(origin.topicID)
+        unsigned(origin.metadataVersion)
+    }
+
     /// The number of runs of consecutive equal topics.
     private func runs(_ count: Int, _ topic: (Int) -> String) -> Int {
         var runs = 0
@@ -81,6 +86,8 @@ extension PackedReader {
         }
         return partitions
     }
+
+    mutating func origin() throws(EntryCodingError) -> OffsetOrigin { OffsetOrigin(topicID: try uuid(), metadataVersion: try unsigned()) }
 
     mutating func offset(near time: WallTime) throws(EntryCodingError) -> (CommittedOffset, partition: Int32) {
         let partition = try int32()

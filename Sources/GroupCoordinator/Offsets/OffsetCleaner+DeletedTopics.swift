@@ -2,6 +2,7 @@ import Coordination
 package import Environment
 import KafkaProtocol
 
+// Offsets without a topic id are attributed to a topic by their commit time. `OffsetOrigins` handles all others.
 extension OffsetCleaner {
     /// Removes the committed offsets of deleted topics. More than ``GroupLimits/offsetsRemovedMax`` offsets take several turns.
     ///
@@ -9,7 +10,7 @@ extension OffsetCleaner {
     package func topicsDeleted(_ topics: [String: WallTime], _ decision: inout GroupDecision) {
         guard !topics.isEmpty else { return }
         var groups: [String] = []
-        for (name, group) in state.image.groups where group.offsets.topics.contains(where: { topics[$0.name] != nil }) {
+        for (name, group) in state.image.groups where group.offsets.topics.contains(where: { $0.origin == nil && topics[$0.name] != nil }) {
             groups.append(name)
         }
         guard !groups.isEmpty else { return }
@@ -19,9 +20,9 @@ extension OffsetCleaner {
         removeOffsetsOfDeletedTopics(&budget, &decision)
     }
 
-    /// Whether any group of this shard has committed offsets for one of the topics.
+    /// Whether any group of this shard has offsets without a topic id for one of the topics.
     package func hasOffsets(ofAny topics: Set<String>) -> Bool {
-        !topics.isEmpty && state.image.groups.contains { $0.1.offsets.topics.contains { topics.contains($0.name) } }
+        !topics.isEmpty && state.image.groups.contains { $0.1.offsets.topics.contains { $0.origin == nil && topics.contains($0.name) } }
     }
 
     /// Continues the removals that ``topicsDeleted(_:_:)`` began.
@@ -46,7 +47,7 @@ extension OffsetCleaner {
     func queryUnknownTopics(in topics: any TopicView, _ decision: inout GroupDecision) {
         var unknown: Set<String> = []
         for (_, group) in state.image.groups {
-            for topic in group.offsets.topics where !topics.hasTopic(topic.name) { unknown.insert(topic.name) }
+            for topic in group.offsets.topics where topic.origin == nil && !topics.hasTopic(topic.name) { unknown.insert(topic.name) }
         }
         if !unknown.isEmpty { decision.emitImmediately(.findDeletedTopics(unknown, at: decision.wallTime)) }
     }
@@ -54,7 +55,7 @@ extension OffsetCleaner {
     private func offsets(of group: String, in deletion: TopicDeletion, atMost count: Int) -> [GroupPartition] {
         var found: [GroupPartition] = []
         for topic in state.image.groups[group]?.offsets.topics ?? [] {
-            guard let end = deletion.topics[topic.name] else { continue }
+            guard topic.origin == nil, let end = deletion.topics[topic.name] else { continue }
             for entry in topic.partitions where entry.offset.committedAt <= end {
                 if found.count == count { return found }
                 found.append(GroupPartition(topic: topic.name, partition: entry.partition))

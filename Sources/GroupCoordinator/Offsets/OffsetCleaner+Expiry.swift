@@ -10,6 +10,7 @@ extension OffsetCleaner {
     func expireOffsets(_ budget: inout Int, topics: any TopicView, _ decision: inout GroupDecision) {
         if case .waiting(let until) = expiry {
             guard until <= decision.now else { return }
+            origins.scheduleScan()
             queryUnknownTopics(in: topics, &decision)
             expiry = .sweeping(state.mutant == .expiryForgotten ? [] : groupsToExpire(at: decision.wallTime))
         }

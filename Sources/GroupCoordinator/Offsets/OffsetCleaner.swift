@@ -24,15 +24,17 @@ package final class OffsetCleaner {
     let state: GroupShardState
     let memberships: Memberships
     let history: OffsetHistoryRecorder
+    let origins: OffsetOrigins
     /// Nil if this node does not lead.
     var expiry: Expiry?
     /// The oldest first.
     var deletions: [TopicDeletion] = []
 
-    init(state: GroupShardState, memberships: Memberships, history: OffsetHistoryRecorder) {
+    init(state: GroupShardState, memberships: Memberships, history: OffsetHistoryRecorder, origins: OffsetOrigins) {
         self.state = state
         self.memberships = memberships
         self.history = history
+        self.origins = origins
     }
 
     /// The first scan is at a random time, so that a node does not scan all of its shards at once.

@@ -27,6 +27,12 @@ extension OffsetManager {
             refusal = .coordinatorNotAvailable
         }
 
+        for topic in request.topics where refusal == nil {
+            // The retry is validated against the new metadata.
+            if !origins.prepareCommit(to: topic.name, id: topic.topicId, of: request.groupId, &decision) {
+                refusal = .coordinatorLoadInProgress
+            }
+        }
         var response = OffsetCommitResponse()
         response.topics.reserveCapacity(request.topics.count)
         var changes: [GroupRecord.OffsetChange] = []
@@ -59,11 +65,13 @@ extension OffsetManager {
         if committer.generation < 0, !changes.isEmpty {
             history.noteCommit(changes, over: table, of: request.groupId, byNonMember: client, &decision)
         }
+        let unidentified = request.topics.filter { table[$0.name]?.origin == nil }
         // With a second reference, the commit would copy the table.
         _ = consume table
         if !changes.isEmpty {
             history.noteChange(decision)
             state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
+            for topic in unidentified { origins.record(topic.name, of: request.groupId, &decision) }
             if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }
         decision.answer(reply, response)

@@ -21,9 +21,11 @@ extension OffsetManager {
         }
         let offsets = offsetTable(of: request.groupId)
         if let topics = request.topics {
-            response.topics = topics.map { Self.answer($0, offsets[$0.name]) }
+            response.topics = topics.map { asked in
+                Self.answer(asked, offsets[asked.name].flatMap { $0.isDeleted(in: state.catalog) ? nil : $0 })
+            }
         } else {
-            response.topics = offsets.topics.map(Self.answer)
+            response.topics = offsets.withoutDeletedTopics(in: state.catalog).topics.map(Self.answer)
         }
         if requireStable { refuseUnstable(&response) }
         decision.answer(reply, response)

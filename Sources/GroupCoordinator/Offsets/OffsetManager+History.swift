@@ -19,7 +19,8 @@ extension OffsetManager {
         response.isHistoryShortOfMemory = history.isShortOfMemory
         do throws(EntryCodingError) {
             response.history = try HistoryPayload.unpack(state.image.history[group]?.entries ?? [], in: state.catalog)
-            response.history.append(Self.currentEntry(offsetTable(of: group), at: decision.wallTime))
+            response.history.append(
+                Self.currentEntry(offsetTable(of: group).withoutDeletedTopics(in: state.catalog), at: decision.wallTime))
         } catch {
             (response.errorCode, response.history) = (.unknownServerError, [])
         }

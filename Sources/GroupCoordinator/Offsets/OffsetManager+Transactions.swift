@@ -14,12 +14,12 @@ struct EarlyOffsets {
 }
 
 extension OffsetManager {
-    /// Serves TxnOffsetCommit, v0-v5. The offsets take effect when the transaction commits. The caller handles unknown topics.
+    /// Serves TxnOffsetCommit, v0-v6. The offsets take effect when the transaction commits. The caller handles unknown topics.
     ///
     /// As in Kafka, a request with neither a member id nor a generation is not fenced. These fields were added in v3 (KIP-447).
     /// - Parameter transaction: the transaction as the transaction coordinator reported it.
     package func commit(
-        _ request: TxnOffsetCommitRequest, in transaction: GroupTransaction, from client: GroupClient,
+        _ request: TxnOffsetCommitRequest, version: Int16, in transaction: GroupTransaction, from client: GroupClient,
         reply: @escaping Reply<TxnOffsetCommitResponse>, _ decision: inout GroupDecision
     ) {
         if let open = state.image.transactional.open(of: transaction.producerID), open < transaction.number {
@@ -28,10 +28,16 @@ extension OffsetManager {
             earlyOffsetsDue = earlyOffsetsDue ?? until
             return earlyOffsets[transaction.producerID, default: []].append(
                 EarlyOffsets(until: until, reply: reply) { offsets, decision in
-                    offsets.commit(request, in: transaction, from: client, reply: reply, &decision)
+                    offsets.commit(request, version: version, in: transaction, from: client, reply: reply, &decision)
                 })
         }
-        let refusal = refusal(of: request, in: transaction, from: client, &decision) ?? limitRefusal(of: request, from: client)
+        var refusal =
+            refusal(of: request, version: version, in: transaction, from: client, &decision) ?? limitRefusal(of: request, from: client)
+        for topic in request.topics where refusal == nil {
+            if !origins.prepareCommit(to: topic.name, id: topic.topicId, of: request.groupId, &decision) {
+                refusal = .coordinatorLoadInProgress
+            }
+        }
         var changes: [GroupRecord.OffsetChange] = []
         var response = TxnOffsetCommitResponse()
         response.topics = request.topics.map { topic in
@@ -64,6 +70,9 @@ extension OffsetManager {
             let growth = (continues ? pendingTable(of: request.groupId, by: producer) : OffsetTable()).growth(by: changes)
             state.log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
             state.memory.addPendingOffsets(growth, to: request.groupId, by: transaction.producerID)
+            for topic in request.topics where pendingTable(of: request.groupId, by: producer)[topic.name]?.origin == nil {
+                origins.record(topic.name, of: request.groupId, &decision)
+            }
             let overlapping = state.image.transactional.overlapping(changes, in: request.groupId)
             if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder, state.mutant != .offsetsAppliedInMarkerOrder {
                 state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
@@ -77,16 +86,18 @@ extension OffsetManager {
     }
 
     private func refusal(
-        of request: TxnOffsetCommitRequest, in transaction: GroupTransaction, from client: GroupClient,
+        of request: TxnOffsetCommitRequest, version: Int16, in transaction: GroupTransaction, from client: GroupClient,
         _ decision: inout GroupDecision
     ) -> ErrorCode? {
         // The transaction has already ended, so no marker would ever resolve these offsets.
         if state.image.transactional.hasEnded(transaction) { return .producerFenced }
         let committer = Committer(
             member: request.memberId, instance: request.groupInstanceId, generation: request.generationId, client: client)
-        return memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now) {
+        let code = memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now) {
             request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
         }
+        // These two codes were added in v6 (KIP-1319).
+        return version < 6 && (code == .staleMemberEpoch || code == .groupIdNotFound) ? .illegalGeneration : code
     }
 
     /// Pending offsets need room of their own, and keep it if the transaction commits.

@@ -8,6 +8,7 @@ import KafkaProtocol
 package final class OffsetManager {
     /// Removes the offsets that have expired or whose topic was deleted.
     package let cleaner: OffsetCleaner
+    package let origins: OffsetOrigins
     let history: OffsetHistoryRecorder
     let state: GroupShardState
     let memberships: Memberships
@@ -23,12 +24,15 @@ package final class OffsetManager {
         self.memberships = memberships
         self.exports = exports
         history = OffsetHistoryRecorder(state: state)
-        cleaner = OffsetCleaner(state: state, memberships: memberships, history: history)
+        origins = OffsetOrigins(state: state, history: history)
+        cleaner = OffsetCleaner(state: state, memberships: memberships, history: history, origins: origins)
     }
 
     func lead(at now: Instant) {
         cleaner.start(at: now)
         history.lead(at: now)
+        // A topic may have been deleted while the shard had no leader.
+        if state.image.featureLevel >= .offsetTopicIDs { origins.scheduleScan() }
         guard exports else { return }
         var uncopied = UncopiedGroups()
         uncopied.inherit(state.image.groups.inOrder.filter { !$0.value.offsets.isEmpty }.map(\.name))
@@ -38,13 +42,17 @@ package final class OffsetManager {
     func resign(_ error: CoordinatorError) {
         failEarlyOffsets(error)
         cleaner.stop()
+        origins.resign()
         history.resign()
     }
 
-    var nextDeadline: Instant? { Instant.earliest(Instant.earliest(earlyOffsetsDue, history.nextDeadline), cleaner.nextDeadline) }
+    var nextDeadline: Instant? {
+        origins.nextDeadline ?? Instant.earliest(Instant.earliest(earlyOffsetsDue, history.nextDeadline), cleaner.nextDeadline)
+    }
 
     func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         cleaner.timePassed(topics: topics, &decision)
+        origins.timePassed(&decision)
         history.timePassed(&decision)
         failEarlyOffsets(.overloaded, dueBy: decision.now)
     }

@@ -10,7 +10,7 @@ package struct GroupTally: Sendable {
     mutating func note(_ change: GroupRecord.Change) {
         switch change {
         case .offsets(let changes, _), .transactionalOffsets(let changes, _, _): offsetsCommitted &+= UInt64(changes.count)
-        case .history: break
+        case .history, .offsetOrigin: break
         case .generation(let generation):
             // A rebalance without a recorded cause counts as a coordinator move.
             rebalances[generation.fact.causes.first?.kind ?? .coordinatorMoved, default: 0] += 1

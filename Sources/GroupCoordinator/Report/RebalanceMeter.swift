@@ -17,7 +17,7 @@ package final class RebalanceMeter {
 
     func note(_ change: GroupRecord.Change, of group: String) {
         switch change {
-        case .history: break
+        case .history, .offsetOrigin: break
         case .generation(let generation):
             joins.note(nanoseconds: Self.nanoseconds(generation.fact.joinMilliseconds))
             logRebalance(of: group, generation.fact)

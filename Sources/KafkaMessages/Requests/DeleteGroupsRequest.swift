@@ -4,11 +4,11 @@ public import KafkaProtocol
 
 /// Deletes empty groups.
 ///
-/// Request, v0 to v2, flexible from v2 on.
+/// Request, v0 to v3, flexible from v2 on.
 public struct DeleteGroupsRequest: RequestMessage {
     public typealias Response = DeleteGroupsResponse
     public static let apiKey = ApiKey.deleteGroups
-    public static let versions: ClosedRange<Int16> = 0...2
+    public static let versions: ClosedRange<Int16> = 0...3
     public static let firstFlexibleVersion: Int16 = 2
 
     /// All versions.

@@ -4,11 +4,11 @@ public import KafkaProtocol
 
 /// Commits a group's offsets within a transaction.
 ///
-/// Request, v0 to v5, flexible from v3 on.
+/// Request, v0 to v6, flexible from v3 on.
 public struct TxnOffsetCommitRequest: RequestMessage {
     public typealias Response = TxnOffsetCommitResponse
     public static let apiKey = ApiKey.txnOffsetCommit
-    public static let versions: ClosedRange<Int16> = 0...5
+    public static let versions: ClosedRange<Int16> = 0...6
     public static let firstFlexibleVersion: Int16 = 3
 
     /// All versions.
@@ -63,8 +63,10 @@ public struct TxnOffsetCommitRequest: RequestMessage {
 extension TxnOffsetCommitRequest {
     /// Within ``TxnOffsetCommitRequest``.
     public struct TxnOffsetCommitRequestTopic: WireStruct {
-        /// All versions.
+        /// v0-5.
         public var name: String = ""
+        /// v6+.
+        public var topicId: KafkaUUID = .zero
         /// All versions.
         public var partitions: [TxnOffsetCommitRequestPartition] = []
 
@@ -72,7 +74,8 @@ extension TxnOffsetCommitRequest {
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             let flexible = version >= 3
-            self.name = try reader.string(flexible)
+            if version <= 5 { self.name = try reader.string(flexible) }
+            if version >= 6 { self.topicId = try reader.uuid() }
             let partitionsCount = try reader.arrayCount(
                 flexible, wireBytes: 14, memoryBytes: MemoryLayout<TxnOffsetCommitRequestPartition>.stride)
             self.partitions.reserveCapacity(partitionsCount)
@@ -82,7 +85,8 @@ extension TxnOffsetCommitRequest {
 
         public func write(to writer: inout WireWriter, version: Int16) {
             let flexible = version >= 3
-            writer.string(self.name, flexible)
+            if version <= 5 { writer.string(self.name, flexible) }
+            if version >= 6 { writer.uuid(self.topicId) }
             writer.arrayCount(self.partitions.count, flexible)
             for index in self.partitions.indices { self.partitions[index].write(to: &writer, version: version) }
             if flexible { writer.noTags() }

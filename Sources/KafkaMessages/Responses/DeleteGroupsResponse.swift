@@ -4,10 +4,10 @@ public import KafkaProtocol
 
 /// Deletes empty groups.
 ///
-/// Response, v0 to v2, flexible from v2 on.
+/// Response, v0 to v3, flexible from v2 on.
 public struct DeleteGroupsResponse: ThrottledResponse {
     public static let apiKey = ApiKey.deleteGroups
-    public static let versions: ClosedRange<Int16> = 0...2
+    public static let versions: ClosedRange<Int16> = 0...3
     public static let firstFlexibleVersion: Int16 = 2
 
     /// All versions.
@@ -42,6 +42,8 @@ extension DeleteGroupsResponse {
         public var groupId: String = ""
         /// All versions.
         public var errorCode: ErrorCode = .none
+        /// v3+, may be null.
+        public var errorMessage: String?
 
         public init() {}
 
@@ -49,6 +51,7 @@ extension DeleteGroupsResponse {
             let flexible = version >= 2
             self.groupId = try reader.string(flexible)
             self.errorCode = try reader.errorCode()
+            if version >= 3 { self.errorMessage = try reader.nullableString(flexible) }
             if flexible { try reader.skipTags() }
         }
 
@@ -56,6 +59,7 @@ extension DeleteGroupsResponse {
             let flexible = version >= 2
             writer.string(self.groupId, flexible)
             writer.errorCode(self.errorCode)
+            if version >= 3 { writer.nullableString(self.errorMessage, flexible) }
             if flexible { writer.noTags() }
         }
     }

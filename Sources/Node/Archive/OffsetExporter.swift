@@ -143,7 +143,7 @@ final class OffsetExporter: CoreService {
         var exports: [Export] = []
         while exports.count < Self.filesMax, let (id, group) = round.popFirst() {
             guard let shard = context.gateway.coordinators[id], shard.isLeading, let term = shards[id]?.term else { continue }
-            let offsets = shard.image.groups[group]?.offsets ?? OffsetTable()
+            let offsets = shard.image.groups[group]?.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog) ?? OffsetTable()
             let isWanted = offsets.topics.contains { examined.contains($0.name) }
             let file = OffsetFile(group: group, offsets: isWanted ? offsets : OffsetTable())
             let copy = shards[id]?.copies[file.name]

@@ -14,7 +14,7 @@ import TransactionCoordinator
 final class RecoverySteps: CoreService {
     private let context: CoreContext
     /// The committed state of group shards, until the controller has requested their offsets.
-    private var captured: [RaftGroupID: (attempt: UInt64, image: GroupsImage)] = [:]
+    private var captured: [RaftGroupID: (attempt: UInt64, image: GroupsImage, catalog: any GroupCatalog)] = [:]
     /// The transaction shards that had already stopped when an attempt began.
     private var stopped: [RaftGroupID: UInt64] = [:]
     /// When ``captured`` is dropped, because its attempt must have failed.
@@ -71,7 +71,7 @@ final class RecoverySteps: CoreService {
         guard let shard = context.gateway.coordinators[group], shard.isLeading else { return nil }
         let count = shard.image.groups.count
         if count > 0 {
-            captured[group] = (attempt, shard.image)
+            captured[group] = (attempt, shard.image, context.gateway.cluster.groupCatalog)
             expiry = context.environment.clock.now + Self.keptMax
         }
         return RecoveryMark(group: group, term: shard.replica.term.rawValue, value: Int64(count))
@@ -113,13 +113,13 @@ final class RecoverySteps: CoreService {
 
     /// Encodes the captured offsets of a shard on a worker thread, as a recovery point that has nothing else.
     func sendOffsets(_ call: RecoveryOffsetsCall, respond: @escaping @Sendable (ByteBuffer?) -> Void) {
-        guard let (attempt, image) = captured[call.shard], attempt == call.attempt else { return respond(nil) }
+        guard let (attempt, image, catalog) = captured[call.shard], attempt == call.attempt else { return respond(nil) }
         captured[call.shard] = nil
         context.environment.readLane.run {
             let wanted = Set(call.topics)
             var part = RecoveryPoint()
             for (name, group) in image.groups.inOrder {
-                for topic in group.offsets.topics where wanted.contains(topic.name) {
+                for topic in group.offsets.withoutDeletedTopics(in: catalog).topics where wanted.contains(topic.name) {
                     let offsets = topic.partitions.map { entry in
                         RecoveryPoint.Offset(partition: entry.partition, offset: entry.offset.offset, metadata: entry.offset.metadata)
                     }

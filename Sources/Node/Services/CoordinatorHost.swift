@@ -46,6 +46,10 @@ final class CoordinatorHost: CoreService {
             for shard in gateway.coordinators.all { shard.logic.settings = groupSettings }
             for shard in gateway.transactions.all { shard.logic.settings = transactionSettings }
         }
+        // A snapshot of the metadata reports removed partitions, but no deleted topics.
+        if !delta.topicsDeleted.isEmpty || !delta.removed.isEmpty {
+            for shard in gateway.coordinators.all { shard.submit { groups, _ in groups.offsets.origins.scheduleScan() } }
+        }
         if !delta.topicsDeleted.isEmpty { deletedTopics.topicsDeleted(Set(delta.topicsDeleted), image) }
     }
 

@@ -4,7 +4,7 @@ import Environment
 import Gateway
 import GroupCoordinator
 
-/// Finds out which committed offsets belong to deleted topics, and has the core's group coordinator shards remove them.
+/// Finds out which offsets without a topic id belong to deleted topics, and has the core's group coordinator shards remove them.
 ///
 /// A topic may have been created again under the same name. Offsets that were committed after that must stay.
 final class DeletedTopicFinder {

@@ -171,8 +171,8 @@ extension LimitKeys {
         How long a rebalance of an empty group waits for further members after each one that joins.
         """,
         "limits.groups.join-wait-max-ms": """
-        The longest that a rebalance of an empty group waits for further members. Kafka's `group.initial.rebalance.delay.ms` \
-        always waits 3 s.
+        The longest that a rebalance of an empty group waits for further members. `group.initial.rebalance.delay.ms` overrides \
+        it.
         """,
         "limits.groups.member-metadata-bytes-max": """
         Total bytes of one member's protocol metadata. A larger request gets INVALID_REQUEST.
@@ -201,8 +201,8 @@ extension LimitKeys {
         How long a rebalance of the consumer protocol may stall before the cluster's health reports it.
         """,
         "limits.groups.reconnect-wait-ms": """
-        How long a member of the consumer protocol has to reconnect if its connection closes and its client is not known to be \
-        gone. librdkafka waits up to 10 s between attempts.
+        How long a member has to reconnect if its connection closes and its client is not known to be gone. librdkafka waits up \
+        to 10 s between attempts.
         """,
         "limits.groups.shards": """
         Coordinator shards of a new cluster. After bootstrap the number is stored in the metadata.

@@ -59,6 +59,8 @@ final class ConsumerView {
     func mayBeRemoved(in world: SimulatedWorld) -> Bool {
         func isOver(_ limit: Duration, since start: Int64) -> Bool { world.queue.now - start >= limit.nanosecondsSaturating / 10 * 7 }
         if world.clockJumpedAt >= confirmedAt || isOver(Self.timeout, since: confirmedAt) { return true }
+        // Behind a load balancer, a closed connection excuses no removal.
+        if world.profile.hasSingleAddress { return false }
         return hangUps.first.map { isOver(world.profile.limits.groups.disconnectGrace, since: $0) } ?? false
     }
 

@@ -119,6 +119,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case offsetCommitted
     case offsetsFetched
     case offsetExpired
+    /// A recreated topic did not inherit the offset of its predecessor.
+    case offsetEndedWithTopic
+    /// All members of the consumer groups lost their connections for longer than the grace period.
+    case balancerRestarted
     /// An offset history with samples and several events was checked.
     case offsetHistoryRead
     case groupDeleted

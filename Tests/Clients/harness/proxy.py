@@ -52,6 +52,8 @@ class Proxy:
         self.software: set[tuple[str, str, str]] = set()
         """(client id, software name, software version) of every ApiVersions that tells them."""
         self.connections = 0
+        self.is_down = False
+        """While set, new connections are closed at once."""
         self.responses_to_lose: set[int] = set()
         """API keys. The next response of each closes its connection instead of reaching the client."""
         self.open: dict[int, asyncio.StreamWriter] = {}
@@ -94,6 +96,9 @@ class Proxy:
         self.loop.close()
 
     async def _serve(self, reader, writer) -> None:
+        if self.is_down:
+            writer.close()
+            return
         self.connections += 1
         number, waiting = self.connections, {}
         try:

@@ -333,7 +333,7 @@ extension FetchResponse {
     }
 
     @Test(arguments: [true, false])
-    func onlyTheClientsOwnDisconnectShortensItsSession(isClientGone: Bool) throws {
+    func noDisconnectShortensASession(isClientGone: Bool) throws {
         let nodes = try SingleAddressCluster()
         let (coordinator, entry) = try nodes.roles(ofGroups: true)
         let client = try nodes.connect(to: entry)
@@ -342,7 +342,7 @@ extension FetchResponse {
         if isClientGone { client.connection.closedByPeer() } else { try nodes.cluster.stop(entry) }
         try nodes.cluster.advance(by: .seconds(9))
         let described = try nodes.connect(to: coordinator).send(DescribeGroupsRequest.with { $0.groups = ["g"] }, version: 5)
-        #expect(described.groups[0].members.map(\.clientHost) == (isClientGone ? [] : ["/198.51.100.7"]))
+        #expect(described.groups[0].members.map(\.clientHost) == ["/198.51.100.7"])
     }
 
     @Test func aNodeThatIsCutOffRespondsWithAnErrorAndClosesTheConnection() throws {

@@ -54,6 +54,7 @@ import Testing
         let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("test", "1") }
         let response = try fixture.ask(request, version: 3, on: fixture.connect(), as: ApiVersionsResponse.self)
         #expect(response.apiKeys.count { $0.apiKey == 68 || $0.apiKey == 69 } == (hasLevel ? 2 : 0))
+        #expect(response.apiKeys.filter { $0.apiKey == 28 || $0.apiKey == 42 }.map(\.maxVersion) == [5, 2])
         #expect(response.finalizedFeatures.first { $0.name == "group.version" }?.maxVersionLevel == (hasLevel ? 1 : nil))
     }
 
@@ -77,13 +78,16 @@ import Testing
         let fixture = try NodeFixture()
         let (client, reader) = (try heldMember(fixture), fixture.connect())
         _ = try fixture.ask(MetadataRequest(), version: 9, on: reader, as: MetadataResponse.self)
+        let witness = fixture.connect()
         // The fixture's own connection must be older than the close, or it would count as the client's return.
         fixture.advance(by: .milliseconds(10))
         reader.connection.closedByPeer()
         client.connection.closedByPeer()
-        for _ in 0..<10 { fixture.advance(by: .milliseconds(500)) }
-        let state = try describe(fixture)?.groupState
-        #expect(state == "Empty")
+        for _ in 0..<10 {
+            fixture.advance(by: .milliseconds(500))
+            try fixture.send(Self.join("b"), version: 1, on: witness)
+        }
+        #expect(try describe(fixture)?.members.map(\.memberId) == ["b"])
     }
 
     @Test func aGroupThatIsAssignedOnAWorkerSurvivesARestart() throws {

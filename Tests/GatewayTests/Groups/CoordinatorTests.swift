@@ -71,7 +71,8 @@ import Testing
         let none: ListGroupsResponse = try fixture.ask(ListGroupsRequest.with { $0.statesFilter = ["Stable"] }, version: 5, on: client)
         #expect(none.groups.isEmpty)
         let deletion = DeleteGroupsRequest.with { $0.groupsNames = Array(names[..<2]) + ["no-such"] }
-        let deleted: DeleteGroupsResponse = try fixture.ask(deletion, version: 2, on: client)
+        let deleted: DeleteGroupsResponse = try fixture.ask(deletion, version: 3, on: client)
+        #expect(deleted.results.last?.errorMessage == "The group does not exist.")
         #expect(deleted.results.map(\.errorCode) == [.none, .none, .groupIdNotFound])
         let left: ListGroupsResponse = try fixture.ask(ListGroupsRequest(), version: 0, on: client)
         #expect(left.groups.map(\.groupId) == Array(names[2...]))

@@ -105,7 +105,7 @@ import Testing
         #expect(try heldHeartbeats(member) == [.none])
     }
 
-    @Test func aMemberWhoseClientIsGoneIsReplacedSoon() throws {
+    @Test func anOnlyMemberKeepsItsSessionAlthoughAllItsConnectionsClose() throws {
         // Its fetches go over another connection, of which another core may know.
         for reader in 0...1 {
             let fixture = try NodeFixture()
@@ -114,7 +114,7 @@ import Testing
             _ = try fixture.ask(MetadataRequest(), version: 9, on: second, as: MetadataResponse.self)
             second.connection.closedByPeer()
             member.client.connection.closedByPeer()
-            for _ in 0..<3 { fixture.advance(by: .seconds(1)) }
+            for _ in 0..<9 { fixture.advance(by: .seconds(1)) }
             #expect(try fixture.describe("g")?.groupState == "Stable")
             fixture.advance(by: .milliseconds(1100))
             #expect(try fixture.describe("g")?.groupState == "Empty")

@@ -43,8 +43,8 @@ import Testing
         case byAnOldNode
     }
 
-    @Test(arguments: Again.allCases) private func commitsToANewTopicStay(again: Again) throws {
-        let fixture = try NodeFixture()
+    @Test(arguments: Again.allCases) private func withoutTopicIDsCommitsToANewTopicStay(again: Again) throws {
+        let fixture = try NodeFixture(features: .first...FeatureLevel.offsetTopicIDs.previous)
         try commit(7, by: "before", fixture)
         fixture.advance(by: .seconds(1))
         var random = SeededRandom(seed: 1)
@@ -59,6 +59,14 @@ import Testing
         try hear(fixture, madeAgain: id)
         #expect(offsets(of: "before", fixture).isEmpty)
         #expect(offsets(of: "after", fixture) == (again == .yes ? [3] : []))
+    }
+
+    @Test(arguments: [nil, KafkaUUID(high: 5, low: 5)]) func offsetsAreRemovedWithTheirTopicID(successor: KafkaUUID?) throws {
+        let fixture = try NodeFixture()
+        try commit(7, by: "g", fixture)
+        try hear(fixture, madeAgain: successor)
+        fixture.advance(by: .milliseconds(1))
+        #expect(offsets(of: "g", fixture).isEmpty)
     }
 
     /// Where this node has heard of the deletion only, the controller tells of a new topic.

@@ -121,4 +121,16 @@ import Testing
         let response = try fixture.ask(request, version: version, on: client, as: TxnOffsetCommitResponse.self)
         #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [expected])
     }
+
+    @Test func offsetsAreCommittedByTopicID() throws {
+        let producer = try begin()
+        let ids = [try #require(fixture.cores[0].gateway.metadata.topics[NodeFixture.topic]).id, KafkaUUID(high: 5, low: 5)]
+        let request = TxnOffsetCommitRequest.with {
+            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (Self.name, "g", producer.id, producer.epoch)
+            $0.topics = ids.map { id in .with { ($0.topicId, $0.partitions) = (id, [.with { $0.committedOffset = 1 }]) } }
+        }
+        let response = try fixture.ask(request, version: 6, on: client, as: TxnOffsetCommitResponse.self)
+        #expect(response.topics.map(\.topicId) == ids)
+        #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [.none, .unknownTopicId])
+    }
 }

@@ -249,7 +249,7 @@ struct ConsumerMembershipTests {
                 [GroupPartition(topic: "t", partition: partition)]
             }
         }
-        #expect(commit("a", 2, 0) == nil && commit("a", 2, 3) == .illegalGeneration && commit("", -1, 3) == nil)
+        #expect(commit("a", 2, 0) == nil && commit("a", 2, 3) == .staleMemberEpoch && commit("", -1, 3) == nil)
         #expect(memberships.validateFetch(from: "g", member: "a", epoch: 3) == nil)
         #expect(memberships.validateFetch(from: "g", member: nil, epoch: -1) == nil)
         #expect(memberships.validateFetch(from: "g", member: "a", epoch: 1) == .staleMemberEpoch)
@@ -278,6 +278,9 @@ struct ConsumerMembershipTests {
         let a = coordinator.stableConsumers("a", "b", isStatic: true)[0]
         let successor = TestConsumer(coordinator, "c", instance: "i-a")
         #expect(TestConsumer(coordinator, "d").join().value?.errorCode == .groupMaxSizeReached)
+        #expect(successor.join().value?.errorCode == .coordinatorLoadInProgress)
+        coordinator.advance(.seconds(1))
+        a.send()
         #expect(successor.join().value?.errorCode == .unreleasedInstanceId)
         a.leave(epoch: -2)
         #expect(coordinator.describeConsumerGroup().members.map(\.memberEpoch) == [-2, 3])
@@ -310,5 +313,17 @@ struct ConsumerMembershipTests {
         #expect(coordinator.consumerGroup?.members["a"] != nil)
         restarted.join()
         #expect(restarted.epoch == 2 && restarted.partitions == [0, 1, 2, 3])
+    }
+
+    @Test(arguments: [(true, 12), (false, 45)]) func anImmediateRestartOfAStaticMemberIsNeverFatal(isClosed: Bool, seconds: Int) {
+        let a = coordinator.stableConsumers("a", isStatic: true)[0]
+        let restarted = TestConsumer(coordinator, "b", instance: "i-a")
+        if isClosed { a.close() }
+        for _ in 0..<seconds {
+            #expect(restarted.join().value?.errorCode == .coordinatorLoadInProgress)
+            coordinator.advance(.seconds(1))
+        }
+        restarted.join()
+        #expect(restarted.partitions == [0, 1, 2, 3])
     }
 }

@@ -254,6 +254,31 @@ struct ConsumerTargetTests {
         #expect(coordinator.consumerGroup?.history.last?.causes.map(\.kind) == [.disconnected])
     }
 
+    @Test(arguments: ["together", "proxied", "no witness"]) func aCloseWithoutGoodEvidenceLeavesTheSessionAlone(doubt: String) {
+        let members = coordinator.stableConsumers("a", "b", "c")
+        members[0].close(isProxied: doubt == "proxied")
+        for member in members.prefix(doubt == "together" ? 2 : 1) { member.disconnect(isGone: true) }
+        for _ in 0..<44 {
+            coordinator.advance(.seconds(1))
+            if doubt != "no witness" { members[2].send() }
+        }
+        #expect(coordinator.consumerGroup?.members.count == 3)
+        coordinator.advance(.seconds(2))
+        #expect(coordinator.consumerGroup?.members["a"] == nil)
+    }
+
+    @Test(arguments: [false, true]) func librdkafkaGainsAtKafkasPaceAfterALeaveOnItsOwnHost(isSameHost: Bool) {
+        let members = coordinator.stableConsumers("a", "b", holding: .timesOut)
+        if !isSameHost { members[1].client.host = "/10.0.0.2" }
+        coordinator.advance(.seconds(1))
+        members[0].leave()
+        members[1].send()
+        #expect(members[1].partitions.count == (isSameHost ? 2 : 4))
+        coordinator.advance(.seconds(4))
+        members[1].send()
+        #expect(members[1].partitions.count == 4)
+    }
+
     @Test func aMemberThatReconnectsKeepsItsPlace() {
         let a = coordinator.stableConsumers("a")[0]
         let old = TestConsumer(coordinator, "a")

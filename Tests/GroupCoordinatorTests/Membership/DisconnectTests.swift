@@ -45,10 +45,10 @@ import Testing
     }
 
     @Test func whoIsSilentBeyondItsNextHeartbeatIsReplaced() {
-        for (interval, left) in [(3, 4), (10, 11)] {
+        for (interval, left) in [(3, 12), (20, 21)] {
             let coordinator = TestCoordinator()
             let all = (0..<2).map { TestMember(coordinator, client: "c\($0)", connection: UInt64($0 + 1)) }
-            for member in all { member.session = 45_000 }
+            for member in all { member.session = 300_000 }
             coordinator.stable(all)
             all[1].beat(every: .seconds(interval))
             all[1].disconnect()
@@ -189,5 +189,20 @@ import Testing
         #expect(join.isOpen)
         coordinator.advance(.seconds(4))
         #expect(join.value?.members.map(\.memberId) == [again.id])
+    }
+
+    @Test(arguments: [(1, 1), (3, 3), (3, 2)]) func anOutageOfThePathRemovesNobodyBeforeTheSessionEnds(count: Int, cut: Int) {
+        let all = members(count)
+        coordinator.stable(all)
+        for member in all { _ = member.beat() }
+        for member in all.prefix(cut) { member.disconnect() }
+        for member in all.prefix(cut) { member.disconnect(isGone: true) }
+        for _ in 0..<44 {
+            coordinator.advance(.seconds(1))
+            for member in all.dropFirst(cut) { #expect(member.beat() == ErrorCode.none) }
+        }
+        #expect(coordinator.group("g")?.members.count == count)
+        coordinator.advance(.seconds(2))
+        #expect(coordinator.group("g")?.members.count == count - cut)
     }
 }

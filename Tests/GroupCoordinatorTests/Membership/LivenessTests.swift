@@ -223,4 +223,16 @@ import Testing
         }
         #expect(coordinator.logic.classic.table.deadlines.count < 150)
     }
+
+    @Test func theInitialRebalanceDelayRestartsWithEachJoin() {
+        coordinator.logic.settings.initialRebalanceDelay = .seconds(3)
+        let all = members(2)
+        let first = all[0].join()
+        coordinator.advance(.seconds(2))
+        _ = all[1].join()
+        coordinator.advance(.seconds(2))
+        #expect(first.isOpen)
+        coordinator.advance(.seconds(1))
+        #expect(first.value?.members.count == 2)
+    }
 }

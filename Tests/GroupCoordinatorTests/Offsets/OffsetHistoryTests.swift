@@ -82,7 +82,7 @@ struct OffsetHistoryTests {
         try host.advance(.seconds(601))
         #expect(try host.deleteGroup("g") == .none)
         try host.changeLeader()
-        #expect(try host.events().dropFirst(2) == ["deleted 1>-1", "topicDeleted 3>-1", "expired 4>-1", "groupDeleted 2>-1"])
+        #expect(try host.events().dropFirst() == ["deleted 1>-1", "topicDeleted 3>-1", "expired 4>-1", "groupDeleted 2>-1"])
         #expect(host.committed.groups.isEmpty)
         host.expectConsistentHistory()
     }
@@ -216,22 +216,39 @@ struct OffsetHistoryTests {
         let host = OffsetsHost.withHistory { $0.historyEventsMax = 8 }
         try host.reset([100], connection: 1, clientID: "adminclient-1")
         try host.reset([0], connection: 2)
-        for offset: Int64 in 1...20 { try host.reset([offset], connection: 3) }
+        for offset: Int64 in 1...40 { try host.reset([offset], connection: 3) }
         #expect(try host.events() == ["reset -1>100", "reset 100>0", "standalone 0>1"])
         try host.reset([4], connection: 3)
-        #expect(try host.events().last == "reset 20>4")
+        #expect(try host.events().last == "reset 40>4")
         for connection: UInt64 in 10..<40 { try host.reset([Int64(connection)], connection: connection) }
         #expect(try host.events().count == 8)
-        #expect(try host.events().prefix(3) == ["reset -1>100", "reset 100>0", "reset 20>4"])
+        #expect(try host.events().prefix(3) == ["reset -1>100", "reset 100>0", "reset 40>4"])
         host.expectConsistentHistory()
     }
 
     @Test func anAdminClientIsNeverTakenForAConsumer() throws {
         let host = OffsetsHost.withHistory()
         for offset: Int64 in 1...10 { try host.reset([offset], connection: 1, clientID: "adminclient-1") }
-        for partition: Int32 in 1...10 { try host.commit("other", [("t", partition, 1)]) }
         #expect(try host.events().count == 10)
-        #expect(try host.events("other").count == 10)
+    }
+
+    @Test(arguments: [-1, 0] as [Int32]) func repeatedForwardCommitsAreResetsUnlessTheyHaveALeaderEpoch(epoch: Int32) throws {
+        let host = OffsetsHost.withHistory()
+        for offset: Int64 in 1...20 { try host.commit("g", [("t", 0, offset)]) { $0.topics[0].partitions[0].committedLeaderEpoch = epoch } }
+        #expect(try host.events().last == (epoch < 0 ? "forwardReset 19>20" : "standalone -1>1"))
+    }
+
+    @Test func partitionsThatAreResetOneByOneAreOneEvent() throws {
+        let host = OffsetsHost.withHistory()
+        for offset: Int64 in [5, 9, 2] {
+            for partition: Int32 in 0..<100 { try host.commit("g", [("t", partition, offset)]) }
+        }
+        let expected = [("forwardReset", " -1>5"), ("forwardReset", " 5>9"), ("reset", " 9>2")]
+        #expect(try host.events() == expected.map { $0 + String(repeating: $1, count: 100) })
+        host.skip(.seconds(11))
+        try host.commit("g", [("t", 100, 1)])
+        #expect(try host.events().count == 4)
+        host.expectConsistentHistory()
     }
 
     @Test func anEventThatIsTooLargeIsRecordedWithoutItsOffsets() throws {

@@ -14,7 +14,7 @@ import Testing
 
     private func commit(
         _ offset: Int64, in number: UInt64, by producer: Int64 = 7, group: String = "g", generation: Int32 = -1, member: String = "",
-        answer: Answer<TxnOffsetCommitResponse> = Answer()
+        version: Int16 = 5, answer: Answer<TxnOffsetCommitResponse> = Answer()
     ) throws -> ErrorCode? {
         let request = TxnOffsetCommitRequest.with {
             ($0.groupId, $0.generationId, $0.memberId) = (group, generation, member)
@@ -27,7 +27,8 @@ import Testing
         }
         try host.perform {
             $0.offsets.commit(
-                request, in: GroupTransaction(producerID: producer, number: number), from: Self.client, reply: answer.reply, &$1)
+                request, version: version, in: GroupTransaction(producerID: producer, number: number), from: Self.client,
+                reply: answer.reply, &$1)
         }
         return answer.value?.topics.first?.partitions.first?.errorCode
     }
@@ -136,5 +137,24 @@ import Testing
         _ = try commit(5, in: 1, by: 8)
         _ = try commit(10, in: 1, by: 7)
         #expect(host.log.count == 2 && host.committed.featureLevel == FeatureLevel.transactions)
+    }
+
+    @Test(arguments: [false, true]) func transactionalOffsetsEndWithTheirTopic(isPending: Bool) throws {
+        host.featureLevel = .offsetTopicIDs
+        host.metadata.create("t", partitions: 1)
+        #expect(try commit(5, in: 1) == ErrorCode.none)
+        if !isPending { try end(1, commits: true) }
+        try host.changeLeader()
+        host.metadata.create("t", partitions: 1)
+        try end(1, commits: true)
+        #expect(try offset()?.1 == -1)
+        #expect(try commit(2, in: 2) == ErrorCode.none)
+        try end(2, commits: true)
+        #expect(try offset()?.1 == 2 && host.differences == 0)
+    }
+
+    @Test func anUnknownGroupHasItsOwnErrorFromVersion6() throws {
+        #expect(try commit(5, in: 1, generation: 3, member: "a") == .illegalGeneration)
+        #expect(try commit(5, in: 1, generation: 3, member: "a", version: 6) == .groupIdNotFound)
     }
 }

@@ -120,7 +120,12 @@ final class TestConsumer {
         client.connectedAt = coordinator.now
     }
 
+    func close(isProxied: Bool = false) {
+        coordinator.logic.connectionClosed(client.connection, member: id, of: "g", at: coordinator.now, isProxied: isProxied)
+    }
+
     func disconnect(isGone: Bool) {
+        close()
         coordinator.perform { $0.disconnected(client.connection, member: id, of: "g", closedAt: coordinator.now, isGone: isGone, &$1) }
     }
 

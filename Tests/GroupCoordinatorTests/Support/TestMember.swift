@@ -132,6 +132,7 @@ final class TestMember {
     /// Its connection is closed.
     /// - Parameter isGone: with all others that its client had.
     func disconnect(isGone: Bool = false) {
+        coordinator.logic.connectionClosed(client.connection, member: id, of: group, at: coordinator.now, isProxied: false)
         coordinator.perform {
             $0.disconnected(client.connection, member: id, of: group, closedAt: coordinator.now, isGone: isGone, &$1)
         }

@@ -29,6 +29,9 @@ struct ApiVersionsHandler: RequestHandler {
 
     private static let consumerProtocolKeys = [ApiKey.consumerGroupHeartbeat.rawValue, ApiKey.consumerGroupDescribe.rawValue]
 
+    /// During a rolling upgrade, a request may be forwarded to a node that serves no later version.
+    private static let versionsOfOlderNodes: [Int16: Int16] = [ApiKey.txnOffsetCommit.rawValue: 5, ApiKey.deleteGroups.rawValue: 2]
+
     static func admit(_ message: inout ApiVersionsRequest, for access: Access) -> Admission<ApiVersionsResponse> {
         .served
     }
@@ -48,6 +51,11 @@ struct ApiVersionsHandler: RequestHandler {
         guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
         if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
+        if !cluster.expects(.offsetTopicIDs) {
+            for (index, api) in response.apiKeys.enumerated() {
+                response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
+            }
+        }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
     }

@@ -1,13 +1,18 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// DeleteGroups, v0-v2.
+/// DeleteGroups, v0-v3.
 ///
-/// - v1: throttle time. v2: flexible.
+/// - v1: throttle time. v2: flexible. v3: error messages.
 struct DeleteGroupsHandler: RequestHandler {
-    static let versions: ClosedRange<Int16> = 0...2
+    static let versions: ClosedRange<Int16> = 0...3
 
     let coordinatorClient: CoordinatorClient
+
+    private static let messages: [ErrorCode: String] = [
+        .nonEmptyGroup: "The group has members. Stop its consumers first.", .groupIdNotFound: "The group does not exist.",
+        .policyViolation: "The request names too many groups.",
+    ]
 
     static func admit(_ message: inout DeleteGroupsRequest, for access: Access) -> Admission<DeleteGroupsResponse> {
         .without(access.withhold(from: &message.groupsNames, .delete, on: .group, name: \.self)) { answer, withheld in
@@ -26,6 +31,7 @@ struct DeleteGroupsHandler: RequestHandler {
                         .with {
                             $0.groupId = group
                             $0.errorCode = code
+                            $0.errorMessage = Self.messages[code]
                         }
                     }
                 })

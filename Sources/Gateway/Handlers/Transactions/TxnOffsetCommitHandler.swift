@@ -5,13 +5,13 @@ import KafkaMessages
 import KafkaProtocol
 import TransactionCoordinator
 
-/// TxnOffsetCommit, v0-v5: commits a consumer group's offsets in a transaction. They take effect when the transaction commits. The client
+/// TxnOffsetCommit, v0-v6: commits a consumer group's offsets in a transaction. They take effect when the transaction commits. The client
 /// sends it to the group's coordinator, which checks with the transaction coordinator.
 ///
 /// - v1: throttle time. v2: leader epochs. v3: flexible; members and generations (KIP-447).
-/// - v5: the group is added to the transaction implicitly (KIP-890).
+/// - v5: the group is added to the transaction implicitly (KIP-890). v6: topics by id (KIP-1319).
 struct TxnOffsetCommitHandler: RequestHandler {
-    static let versions: ClosedRange<Int16> = 0...5
+    static let versions: ClosedRange<Int16> = 0...6
 
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
@@ -29,12 +29,22 @@ struct TxnOffsetCommitHandler: RequestHandler {
             return refusal(.transactionalIdAuthorizationFailed)
         }
         guard access.allowsCommit(for: message.groupId, in: message.generationId) else { return refusal(.groupAuthorizationFailed) }
-        return .without(access.withhold(from: &message.topics, .read, on: .topic, name: \.name)) { answer, withheld in
+        let (isByID, names) = (access.request.version >= 6, access.metadata.topicNames)
+        let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
+        return .without(withheld) { answer, withheld in
             answer.topics += topics(withheld) { _, _ in .topicAuthorizationFailed }
         }
     }
 
     func handle(_ message: TxnOffsetCommitRequest, _ request: Request) {
+        guard request.version >= 6 else { return commit(message, request) }
+        var named = message
+        for index in named.topics.indices { named.topics[index].name = cluster.metadata.topicNames[message.topics[index].topicId] ?? "" }
+        commit(named, request)
+    }
+
+    /// - Parameter message: a topic with an unknown id has an empty name.
+    private func commit(_ message: TxnOffsetCommitRequest, _ request: Request) {
         func fail(_ code: ErrorCode) { Self.respond(message, request) { _, _ in code } }
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else { return fail(.policyViolation) }
         guard let shard = cluster.metadata.shards?.group(for: message.groupId) else { return fail(.coordinatorNotAvailable) }
@@ -50,7 +60,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
         }
         let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
-        let commit = known
+        let (commit, version) = (known, request.version)
         transactionJoiner.enter(TransactionJoin(message.transactionalId, producer, [shard], adds: request.version >= 5)) { answer in
             guard case .success(let number) = answer else {
                 guard case .failure(let error) = answer else { return }
@@ -59,7 +69,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
             let transaction = GroupTransaction(producerID: producer.id, number: number)
             coordinatorClient.onGroup(message.groupId, for: request, bytes: request.body.readableBytes, onFullDisk: false) {
                 groups, reply, decision in
-                groups.offsets.commit(commit, in: transaction, from: client, reply: reply, &decision)
+                groups.offsets.commit(commit, version: version, in: transaction, from: client, reply: reply, &decision)
             } done: { (result: Result<TxnOffsetCommitResponse, CoordinatorError>) in
                 switch result {
                 case .failure(let error): fail(ErrorCode(error, to: request.apiKey))
@@ -77,7 +87,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
     }
 
     private static func respond(_ message: TxnOffsetCommitRequest, _ request: Request, _ code: (String, Int32) -> ErrorCode) {
-        request.respond(TxnOffsetCommitResponse.with { $0.topics = topics(message.topics) { code($0, $1).known(to: request) } })
+        let topics = topics(message.topics) { request.version >= 6 && $0.isEmpty ? .unknownTopicId : code($0, $1).known(to: request) }
+        request.respond(TxnOffsetCommitResponse.with { $0.topics = topics })
     }
 
     private static func topics(
@@ -85,7 +96,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
     ) -> [Topic] {
         asked.map { topic in
             .with {
-                $0.name = topic.name
+                ($0.name, $0.topicId) = (topic.name, topic.topicId)
                 $0.partitions = topic.partitions.map { partition in
                     .with {
                         $0.partitionIndex = partition.partitionIndex

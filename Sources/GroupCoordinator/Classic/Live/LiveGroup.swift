@@ -36,6 +36,7 @@ final class LiveGroup {
     var formerAssignments: [String: Bytes] = [:]
     /// Whether some member may have lost its connection and sent no request since.
     var mayHaveAbsent = false
+    var latestLoss: ConnectionLoss?
     private var nextOrder: UInt64 = 0
 
     /// When the current phase times out.

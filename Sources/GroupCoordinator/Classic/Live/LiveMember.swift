@@ -16,6 +16,9 @@ final class LiveMember {
     var idIsUnknownToClient: Bool
     /// The connection of the member's last request; nil if there was none since this node became the leader.
     private(set) var connection: ConnectionID?
+    private var connectedAt = Instant.origin
+    /// Set from the close of that connection until the member's next request.
+    var loss: ConnectionLoss?
     /// The purpose of the member's last request.
     private var purpose = Purpose.joining
     /// Whether, after its last rebalance, the member kept using the connection on which it had joined.
@@ -83,7 +86,7 @@ final class LiveMember {
         if purpose == .joining { lastStep = now }
         hearsAtOnce = client.isProven
         self.purpose = purpose
-        connection = client.connection
+        (connection, connectedAt, loss) = (client.connection, client.connectedAt, nil)
         absence = nil
         lastSeen = now
         sessionDeadline = now + sessionTimeout
@@ -92,6 +95,12 @@ final class LiveMember {
     /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each
     /// rebalance step and another for heartbeats, and are silent for one heartbeat interval in between.
     var livesOnItsConnection: Bool { purpose == .working || keepsConnection || hearsAtOnce || join != nil || sync != nil }
+
+    /// Nil without an open connection. A member with a parked request cannot send another, so it counts as seen.
+    func witness(at now: Instant) -> ConnectionLoss.Witness? {
+        guard connection != nil, loss == nil else { return nil }
+        return ConnectionLoss.Witness(connectedAt: connectedAt, lastSeen: join != nil || sync != nil ? now : lastSeen)
+    }
 
     /// Measures the heartbeat interval. A gap between two generations is ignored, because it includes the rebalance.
     func noteHeartbeat(of generation: Int32, at now: Instant) {

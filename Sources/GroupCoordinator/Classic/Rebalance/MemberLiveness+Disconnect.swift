@@ -4,12 +4,43 @@ import KafkaMessages
 import KafkaProtocol
 
 extension MemberLiveness {
+    /// Notes a close at once, before anything is known about the client.
+    func connectionClosed(_ connection: ConnectionID, member id: String, of name: String, at closedAt: Instant, isProxied: Bool) {
+        guard let group = table.live[name], let member = group.members[id], member.connection == connection, member.livesOnItsConnection,
+            member.loss == nil
+        else { return }
+        member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
+    }
+
+    /// Handles the end of a shortened session.
+    /// - Returns: false if the close proves nothing. The member then has its full session again.
+    func absencePassed(of member: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) -> Bool {
+        let (now, sessionEnd) = (decision.now, member.lastSeen + member.sessionTimeout)
+        guard let absence = member.absence, let loss = member.loss, !loss.isInconclusive else { return false }
+        let cause = RebalanceCause(.disconnected, of: member, milliseconds: (now - absence.since).milliseconds)
+        let witnesses = group.inOrder.lazy.compactMap { $0.witness(at: now) }
+        if absence.until > now {
+            member.sessionDeadline = absence.until
+            table.deadlines.armSession(of: member, in: group)
+            if case .stable = group.phase, witnesses.contains(where: { $0.connectedAt <= loss.closedAt }) {
+                rebalancer.beginRebalance(of: group, cause, &decision)
+            }
+        } else if loss.provesDeath(given: witnesses, state.limits, at: now) {
+            rebalancer.remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
+        } else {
+            guard now < sessionEnd else { return false }
+            member.sessionDeadline = min(sessionEnd, now + ConnectionLoss.recheckInterval)
+            table.deadlines.armSession(of: member, in: group)
+        }
+        return true
+    }
+
     /// Handles the close of a member's connection, by the client or by something in between.
     ///
     /// A dynamic member that depends on the connection is removed unless it sends a request in time. The deadline is the later of
     /// `GroupLimits.disconnectReturn` after its next heartbeat is due and `GroupLimits.disconnectGrace` after the close. If its heartbeat
     /// interval is not known yet, the session timeout applies. A member whose client never received its id is removed at once, because no
-    /// request can ever name it.
+    /// request can ever name it. Any other removal needs the evidence of ``ConnectionLoss``.
     ///
     /// - Parameters:
     ///   - member: if empty, all members and pending ids whose last request used this connection. A first JoinGroup has no member id.
@@ -45,6 +76,7 @@ extension MemberLiveness {
         let absent = group.inOrder.filter { $0.absence != nil }
         group.mayHaveAbsent = !absent.isEmpty
         for former in absent where former.info.isSameClient(as: newcomer.info) {
+            former.loss?.isSuperseded = true
             if let absence = former.absence { cutSession(of: former, in: group, absence.since, isGone: true, &decision) }
         }
     }
@@ -59,11 +91,13 @@ extension MemberLiveness {
             return
         }
         member.answerHeartbeat(.none, &decision)
+        guard member.loss?.isInconclusive == false else { return }
         // A client with a request in flight retries it at once.
         let isAsking = member.join != nil || member.sync != nil
         let assumed = isGone || isAsking ? state.limits.heartbeatIntervalAssumed : nil
         let due = member.heartbeatDue(lostAt: isGone ? nil : closedAt, assuming: assumed)
-        let silentUntil = due.map { max(closedAt + state.limits.disconnectGrace, $0 + state.limits.disconnectReturn) }
+        let grace = max(state.limits.disconnectGrace, isGone ? .zero : state.limits.reconnectWait)
+        let silentUntil = due.map { max(closedAt + grace, $0 + state.limits.disconnectReturn) }
         let until = min(member.sessionDeadline, silentUntil ?? .distantFuture)
         member.absence = (closedAt, until)
         group.mayHaveAbsent = true

@@ -34,16 +34,10 @@ package final class MemberLiveness {
             table.deadlines.armSession(of: member, in: group)
             return
         }
-        if let absence = member.absence {
-            let cause = RebalanceCause(.disconnected, of: member, milliseconds: (now - absence.since).milliseconds)
-            if absence.until > now {
-                member.sessionDeadline = absence.until
-                table.deadlines.armSession(of: member, in: group)
-                if case .stable = group.phase { rebalancer.beginRebalance(of: group, cause, &decision) }
-            } else {
-                rebalancer.remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
-            }
-            return
+        if member.absence != nil {
+            if absencePassed(of: member, in: group, &decision) { return }
+            (member.absence, member.sessionDeadline) = (nil, member.lastSeen + member.sessionTimeout)
+            return sessionPassed(of: member, in: group, &decision)
         }
         // A member with a parked request cannot send heartbeats, because that request blocks its connection. A new member still expires
         // eventually: its client may have given up and rejoined under another id.

@@ -13,6 +13,9 @@ final class Rebalancer {
         self.table = table
     }
 
+    /// How long a group that was empty waits for a further member.
+    var joinQuiet: Duration { max(state.limits.joinQuiet, state.settings.initialRebalanceDelay) }
+
     /// Makes the members rejoin. Parked SyncGroup requests and held heartbeats get REBALANCE_IN_PROGRESS. If a JoinGroup is the cause, the
     /// caller has already parked it.
     func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout GroupDecision) {
@@ -20,7 +23,8 @@ final class Rebalancer {
         var gathering: LivePhase.Gathering?
         switch group.phase {
         case .empty:
-            gathering = LivePhase.Gathering(quietUntil: now + state.limits.joinQuiet, until: now + state.limits.joinWaitMax)
+            let waitMax = state.settings.initialRebalanceDelay > .zero ? group.rebalanceTimeout : state.limits.joinWaitMax
+            gathering = LivePhase.Gathering(quietUntil: now + joinQuiet, until: now + waitMax)
         case .preparing: violated("a rebalance must not start while one is being prepared")
         case .completing: group.formerAssignments = [:]
         case .stable: break

@@ -95,7 +95,7 @@ extension ClassicProtocol {
         if case .preparing(var preparing) = group.phase {
             preparing.draft.note(cause)
             preparing.draft.lastToJoin = member.id
-            preparing.gathering?.quietUntil = now + state.limits.joinQuiet
+            preparing.gathering?.quietUntil = now + rebalancer.joinQuiet
             group.phase = .preparing(preparing)
         } else if state.mutant == .lateJoinerOrphaned, case .completing = group.phase {
             return

@@ -54,6 +54,9 @@ struct HeartbeatPace {
     /// assignment, and cannot hear of the next one before it.
     var gathersGains: Bool { holding == .waits }
 
+    /// Whether ``GainDelay`` applies to the member.
+    var delaysGains: Bool { holding == .timesOut }
+
     /// The interval for a response, in milliseconds.
     mutating func tell() -> Int32 {
         told = interval

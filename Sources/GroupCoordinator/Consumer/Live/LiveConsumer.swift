@@ -20,6 +20,11 @@ final class LiveConsumer {
     var rebalanceDeadline: (at: Instant, cause: RebalanceCause.Kind)?
     /// Set when the client closes the connection: the time of the close, and when the client counts as dead.
     var absence: (since: Instant, until: Instant)?
+    /// Set from the close of the member's connection until its next request.
+    var loss: ConnectionLoss?
+    /// When another member first tried to join with this one's instance id.
+    var contestedAt: Instant?
+    var gainDelay: GainDelay
     /// Whether the member has named its current assignment as owned.
     var isAcknowledged = false
     var pace = HeartbeatPace()
@@ -34,14 +39,21 @@ final class LiveConsumer {
         self.id = id
         self.sessionDeadline = sessionDeadline
         lastSeen = now
+        gainDelay = GainDelay(assignedAt: now)
     }
 
     /// Records a request that renews the session.
     func touch(from client: GroupClient, session: Duration, at now: Instant) {
         connection = (client.connection, client.connectedAt)
-        absence = nil
+        (absence, loss) = (nil, nil)
         lastSeen = now
         sessionDeadline = now + session
+    }
+
+    /// Nil without an open connection.
+    var witness: ConnectionLoss.Witness? {
+        guard let connection, loss == nil else { return nil }
+        return ConnectionLoss.Witness(connectedAt: connection.openedAt, lastSeen: lastSeen)
     }
 
     /// When the member is removed unless it sends a request, and why.
@@ -88,6 +100,8 @@ final class LiveConsumerGroup {
     /// The causes of the next target assignment.
     var draft: RebalanceDraft?
     var planning = TargetPlanning()
+    var latestLoss: ConnectionLoss?
+    var recentLeaves = GainDelay.Leaves()
     private(set) var heldHeartbeats = 0
     private unowned let state: GroupShardState
 

@@ -91,10 +91,18 @@ package final class ConsumerHeartbeats {
         if group.members[id] == nil {
             if logged.isAway || logged.info.classic != nil { return holder }
             // The holder may have crashed, and this may be its restart. That must not be fatal.
-            if let absence = holder.absence {
-                if absence.until <= now { return holder }
+            if let loss = holder.loss {
+                if holder.absence?.until ?? loss.closedAt + state.limits.reconnectWait <= now { return holder }
                 throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id has disconnected and may still return.")
             }
+            // A machine that crashes closes no connection. Only the holder's next heartbeat shows that it is alive.
+            let session = state.catalog.timing(of: group.name).sessionTimeout
+            let since = holder.contestedAt.flatMap { now - $0 < session ? $0 : nil } ?? now
+            guard holder.lastSeen > since else {
+                holder.contestedAt = since
+                throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id may have crashed.")
+            }
+            holder.contestedAt = nil
         }
         throw MemberRefusal(.unreleasedInstanceId, "Another member has this instance id and has not left.")
     }
@@ -139,6 +147,7 @@ package final class ConsumerHeartbeats {
         let member = try group.find(request.memberId, instance: request.instanceId)
         let logged = group.logged(member)
         guard request.memberEpoch == HeartbeatContents.awayEpoch, logged.info.classic == nil else {
+            group.recentLeaves.note(logged.info.clientHost, at: decision.now)
             return roster.remove([(member, RebalanceCause(.memberLeft, of: logged))], from: group, &decision)
         }
         table.failHeartbeat(of: member, in: group, with: .fencedMemberEpoch, &decision)
@@ -208,9 +217,12 @@ package final class ConsumerHeartbeats {
         }
         let before = group.logged(member).progress
         let claimed = open.mayTakeAssignmentLater ? open.owned?.union(before.assigned.map(\.item)) : open.owned
-        reconciler.advance(member, in: group, owned: claimed, &decision)
+        if open.isJoin || !delaysGains(of: member, in: group, at: decision.now) {
+            reconciler.advance(member, in: group, owned: claimed, &decision)
+        }
         let logged = group.logged(member)
         let isChanged = !logged.progress.hasSameAssignment(as: before)
+        if isChanged { member.gainDelay = GainDelay(assignedAt: decision.now) }
         member.isAcknowledged = open.owned.map(logged.progress.isAssignment) ?? (member.isAcknowledged && !isChanged)
         let isQuiet =
             open.isJoin
@@ -224,6 +236,15 @@ package final class ConsumerHeartbeats {
         // It owns its assignment, so the list is not needed any more.
         open.owned = nil
         table.hold(.consumer(open), of: member, in: group, until: end)
+    }
+
+    private func delaysGains(of member: LiveConsumer, in group: LiveConsumerGroup, at now: Instant) -> Bool {
+        guard member.pace.delaysGains else { return false }
+        let logged = group.logged(member)
+        guard logged.progress.revoking.isEmpty, logged.target.count > logged.progress.assigned.count,
+            let leftAt = group.recentLeaves.latest(on: logged.info.clientHost)
+        else { return false }
+        return member.gainDelay.isDelaying(afterLeaveAt: leftAt, interval: state.catalog.timing(of: group.name).heartbeatInterval, at: now)
     }
 
     /// If only some of the partitions that the member waits for are free, until when its heartbeat waits for the others; else nil.

@@ -1,3 +1,4 @@
+import KafkaProtocol
 package import NIOCore
 
 /// A group's committed offsets as a file in tiered storage, for people and programs to read. The format is that of `martlet groups export`.
@@ -49,7 +50,7 @@ package struct OffsetFile: Sendable {
         var content = ByteBuffer()
         let group = Self.quoted(group)
         for topic in offsets.topics {
-            let name = Self.quoted(topic.name)
+            let name = Self.quoted(topic.name) + (topic.origin.map { ",\"topicId\":\"\($0.topicID)\"" } ?? "")
             for entry in topic.partitions {
                 let offset = entry.offset
                 let epoch = offset.leaderEpoch < 0 ? "" : "\"leaderEpoch\":\(offset.leaderEpoch),"

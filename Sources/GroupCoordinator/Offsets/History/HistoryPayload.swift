@@ -15,6 +15,7 @@ enum HistoryPayload {
         var partition: GroupPartition
         var old: CommittedOffset?
         var new: Int64 = -1
+        var origin: OffsetOrigin?
     }
 
     private static let version = 1
@@ -22,15 +23,15 @@ enum HistoryPayload {
     private static let nameBytesMax = 128
 
     /// Tells a topic from an earlier one of the same name, in a third of the bytes of its id. It is 0 if there is no such topic.
-    private static func fingerprint(of topic: String, in catalog: any GroupCatalog) -> Int64 {
-        catalog.topic(named: topic).map { Int64(($0.id.high ^ $0.id.low) % UInt64(Int32.max)) + 1 } ?? 0
+    private static func fingerprint(of topic: String, _ origin: OffsetOrigin? = nil, in catalog: any GroupCatalog) -> Int64 {
+        (origin?.topicID ?? catalog.topic(named: topic)?.id).map { Int64(($0.high ^ $0.low) % UInt64(Int32.max)) + 1 } ?? 0
     }
 
     static func sample(of table: OffsetTable, in catalog: any GroupCatalog) -> Bytes {
         var packed = PackedWriter(version)
         for topic in table.topics {
             packed.text(topic.name)
-            packed.signed(fingerprint(of: topic.name, in: catalog))
+            packed.signed(fingerprint(of: topic.name, topic.origin, in: catalog))
             packed.count(topic.partitions.count)
             for entry in topic.partitions {
                 packed.signed(Int64(entry.partition))
@@ -45,12 +46,18 @@ enum HistoryPayload {
         if kind.hasClient {
             for name in [client?.clientID, client?.host, client?.user] { packed.text((name ?? "").prefix(bytesMax: nameBytesMax)) }
         }
+        return packed.written + topics(of: moves, in: catalog)
+    }
+
+    /// The part of an event after its client. It can also be appended to an event.
+    static func topics(of moves: [Move], in catalog: any GroupCatalog) -> Bytes {
+        var packed = PackedWriter(version)
         var rest = moves[...]
         while let topic = rest.first?.partition.topic {
             let run = rest.prefix { $0.partition.topic == topic }
             rest = rest.dropFirst(run.count)
             packed.text(topic)
-            packed.signed(fingerprint(of: topic, in: catalog))
+            packed.signed(fingerprint(of: topic, run.first?.origin, in: catalog))
             packed.count(run.count)
             for move in run {
                 packed.signed(Int64(move.partition.partition))

@@ -9,6 +9,7 @@ import KafkaProtocol
 final class OffsetHistoryRecorder {
     private let state: GroupShardState
     private var consumers = StandaloneConsumers()
+    private var pieces = PiecewiseResets()
     private var reserve: DeletedGroupReserve
     /// When the next sweep begins; nil if there is nothing to sweep.
     private var sweepAt: Instant?
@@ -23,6 +24,7 @@ final class OffsetHistoryRecorder {
     private static let sampleBytesPerOffset = 35
     /// What a group's events may use even without spare memory.
     private static let eventBytesMin = 1024
+    private static let consoleClientID = "martlet-console"
     /// Removals of one kind that follow each other within this time are one event.
     private static let removalMilliseconds: Int64 = 10_000
 
@@ -37,7 +39,7 @@ final class OffsetHistoryRecorder {
     }
 
     func resign() {
-        consumers = StandaloneConsumers()
+        (consumers, pieces) = (StandaloneConsumers(), PiecewiseResets())
         reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
         (sweepAt, unswept, hasChanges) = (nil, [], false)
     }
@@ -86,14 +88,20 @@ final class OffsetHistoryRecorder {
             if change.offset.offset < old.offset { isReset = true }
             replacing = max(replacing ?? old.committedAt, old.committedAt)
         }
+        let continued = pieces.entry(continuedBy: changes, of: group, on: client.connection, at: decision.now)
         if !isReset {
-            switch consumers.extendStreak(of: client.connection, in: group, replacing: replacing, at: decision.now) {
+            // The pieces of one reset count as one commit.
+            if continued != nil { replacing = nil }
+            let hasLeaderEpoch = changes.contains { $0.offset.leaderEpoch >= 0 }
+            switch consumers.extendStreak(
+                of: client.connection, in: group, replacing: replacing, hasLeaderEpoch: hasLeaderEpoch, at: decision.now)
+            {
             case .known?: return
             case .recognised(let entries)?: return relabel(entries, of: group, &decision)
             case .unknown?: break
             case nil:
                 // The default ids of Java's admin client, and the id of the web console.
-                isReset = client.clientID.utf8.starts(with: "adminclient-".utf8) || client.clientID == "martlet-console"
+                isReset = client.clientID.utf8.starts(with: "adminclient-".utf8) || client.clientID == Self.consoleClientID
                 if !isReset { consumers.beginStreak(of: client.connection, in: group, at: decision.now, decision.wallTime) }
             }
         }
@@ -104,8 +112,37 @@ final class OffsetHistoryRecorder {
                 partition: change.partition, old: table[change.partition.topic, change.partition.partition], new: change.offset.offset)
         }.filter { $0.old?.offset ?? -1 != $0.new }
         guard !moves.isEmpty else { return }
-        if !isReset { consumers.noteEntry(history(of: group).nextID, of: client.connection, in: group) }
-        add(event(isReset ? .reset : .forwardReset, moves, of: group, by: client, decision), of: group, by: client, &decision)
+        let id = record(isReset ? .reset : .forwardReset, moves, continuing: continued, of: group, by: client, &decision)
+        // Each commit of the console is a separate action of its user.
+        guard client.clientID != Self.consoleClientID else { return }
+        pieces.note(moves.map(\.partition), in: id, of: group, on: client.connection, at: decision.now)
+    }
+
+    /// Adds a reset, or extends the entry `continued` if no other event has followed it.
+    /// - Returns: the id of the entry.
+    private func record(
+        _ kind: OffsetHistoryEntry.Kind, _ moves: [HistoryPayload.Move], continuing continued: UInt32?, of group: String,
+        by client: GroupClient, _ decision: inout GroupDecision
+    ) -> UInt32 {
+        let events = history(of: group).events
+        if let last = events.last, last.id == continued, last.kind == .reset || last.kind == .forwardReset {
+            let kind = last.kind == .reset ? .reset : kind
+            if kind != last.kind { log(.amended(id: last.id, kind: kind, isIncomplete: last.isIncomplete), of: group, &decision) }
+            extend(last, as: kind, with: moves, of: group, &decision)
+            return last.id
+        }
+        let entry = event(kind, moves, of: group, by: client, decision)
+        if kind == .forwardReset {
+            let expendable = consumers.expendableEntries(of: client.connection, in: group)
+            if events.count >= state.limits.historyEventsMax,
+                let own = events.first(where: { $0.kind == .forwardReset && expendable.contains($0.id) })
+            {
+                log(.dropped(ids: [own.id]), of: group, &decision)
+            }
+            consumers.noteEntry(entry.id, of: client.connection, in: group)
+        }
+        add(entry, of: group, by: client, &decision)
+        return entry.id
     }
 
     /// Keeps the first of a consumer's entries, which has the position from before the consumer started.
@@ -129,8 +166,15 @@ final class OffsetHistoryRecorder {
         guard !kind.hasClient, let last = previous, last.kind == kind,
             decision.wallTime.milliseconds <= last.time.milliseconds.saturatingAdd(Self.removalMilliseconds)
         else { return add(event(kind, moves, of: group, by: client, decision), of: group, by: client, &decision) }
+        extend(last, as: kind, with: moves, of: group, &decision)
+    }
+
+    private func extend(
+        _ last: OffsetHistoryEntry, as kind: OffsetHistoryEntry.Kind, with moves: [HistoryPayload.Move], of group: String,
+        _ decision: inout GroupDecision
+    ) {
         guard !last.isIncomplete else { return }
-        let payload = HistoryPayload.event(kind, moves, by: nil, in: state.catalog)
+        let payload = HistoryPayload.topics(of: moves, in: state.catalog)
         let bytesMax = eventBytesMax(of: group, adding: payload.count)
         guard last.footprint + payload.count <= bytesMax else {
             return log(.amended(id: last.id, kind: kind, isIncomplete: true), of: group, &decision)
@@ -157,7 +201,8 @@ final class OffsetHistoryRecorder {
     private func removals(of partitions: [GroupPartition], from group: String) -> [HistoryPayload.Move] {
         let table = offsets(of: group)
         var seen: Set<GroupPartition> = []
-        return partitions.filter { seen.insert($0).inserted }.map { HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition]) }
+        return partitions.filter { seen.insert($0).inserted }
+            .map { HistoryPayload.Move(partition: $0, old: table[$0.topic, $0.partition], origin: table[$0.topic]?.origin) }
             .filter { $0.old?.offset != -1 }
     }
 
@@ -204,6 +249,7 @@ final class OffsetHistoryRecorder {
                 return
             }
             guard due <= decision.now else { return }
+            pieces.forgetFinished(at: decision.now)
             let live = isOn(decision) ? state.image.groups.map { Name($0.name) } : []
             unswept = Set(live).union(state.image.history.map { Name($0.name) }).sorted(by: >).map(\.text)
             reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: state.image)

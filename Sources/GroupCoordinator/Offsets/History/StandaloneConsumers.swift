@@ -4,7 +4,8 @@ import KafkaProtocol
 /// Tells the commits of standalone consumers from resets. The requests are the same: both come from a client that is not a member.
 ///
 /// A connection is a consumer's once it has repeatedly committed over offsets of its own without moving them back. Until then its commits
-/// count as resets. Only the leader knows the connections.
+/// count as resets. A leader epoch shows that the client has read the record, so far fewer such commits are needed.
+/// Only the leader knows the connections.
 struct StandaloneConsumers {
     enum Verdict: Equatable {
         case unknown
@@ -17,15 +18,19 @@ struct StandaloneConsumers {
         var since: WallTime
         var lastAt: Instant
         var repeats = 0
+        var isRecognised = false
         var entries: [UInt32] = []
 
         /// - Returns: nil if the streak has ended.
-        mutating func extend(replacing: WallTime?, at now: Instant) -> Verdict? {
+        mutating func extend(replacing: WallTime?, hasLeaderEpoch: Bool, at now: Instant) -> Verdict? {
             guard now.nanoseconds - lastAt.nanoseconds <= StandaloneConsumers.pauseNanosecondsMax else { return nil }
             lastAt = now
-            if repeats >= StandaloneConsumers.repeatsNeeded { return .known }
+            if isRecognised { return .known }
             if let replacing, replacing >= since { repeats += 1 }
-            return repeats < StandaloneConsumers.repeatsNeeded ? .unknown : .recognised(entries: entries)
+            isRecognised = repeats >= (hasLeaderEpoch ? StandaloneConsumers.repeatsNeeded : StandaloneConsumers.repeatsNeededWithoutEpoch)
+            guard isRecognised else { return .unknown }
+            defer { entries = [] }
+            return .recognised(entries: entries)
         }
     }
 
@@ -35,12 +40,13 @@ struct StandaloneConsumers {
     }
 
     static let repeatsNeeded = 5
+    static let repeatsNeededWithoutEpoch = 32
     /// A connection that pauses for longer starts over. The resets of a long-running admin tool are further apart.
     static let pauseNanosecondsMax: Int64 = 15 * 60 * 1_000_000_000
     /// The estimated memory of all streaks. At the limit all connections start over, which also forgets the closed ones.
     private static let bytesMax = 1 << 20
     /// Older entries of a connection stay resets.
-    private static let entriesMax = 16
+    private static let entriesMax = 40
 
     private var streaks: [Key: Streak] = [:]
     private var bytes = 0
@@ -48,14 +54,22 @@ struct StandaloneConsumers {
     /// Notes a commit that moves no offset back.
     /// - Parameter replacing: when the newest of the offsets that it replaces was committed; nil if it replaces none.
     /// - Returns: nil if the connection has no streak.
-    mutating func extendStreak(of connection: ConnectionID, in group: String, replacing: WallTime?, at now: Instant) -> Verdict? {
-        streaks[Key(connection: connection, group: Name(group))]?.extend(replacing: replacing, at: now)
+    mutating func extendStreak(of connection: ConnectionID, in group: String, replacing: WallTime?, hasLeaderEpoch: Bool, at now: Instant)
+        -> Verdict?
+    {
+        streaks[Key(connection: connection, group: Name(group))]?.extend(replacing: replacing, hasLeaderEpoch: hasLeaderEpoch, at: now)
     }
 
     mutating func beginStreak(of connection: ConnectionID, in group: String, at now: Instant, _ time: WallTime) {
         if bytes >= Self.bytesMax { self = StandaloneConsumers() }
         let former = streaks.updateValue(Streak(since: time, lastAt: now), forKey: Key(connection: connection, group: Name(group)))
         if former == nil { bytes += 192 + group.utf8.count }
+    }
+
+    /// The entries that a long streak gives up when the history is full, oldest first. A consumer must not push out other resets.
+    func expendableEntries(of connection: ConnectionID, in group: String) -> ArraySlice<UInt32> {
+        guard let streak = streaks[Key(connection: connection, group: Name(group))], streak.repeats >= Self.repeatsNeeded else { return [] }
+        return streak.entries.dropFirst()
     }
 
     /// Notes the history entry that a commit of the streak has caused.

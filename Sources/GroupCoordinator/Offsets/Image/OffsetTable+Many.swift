@@ -70,7 +70,7 @@ extension OffsetTable.Topic {
 
     /// - Parameter other: must have no partition in common with this topic.
     fileprivate func merged(with other: OffsetTable.Topic) -> OffsetTable.Topic {
-        var merged = OffsetTable.Topic(name: name, partitions: [])
+        var merged = OffsetTable.Topic(name: name, partitions: [], origin: origin)
         merged.partitions.reserveCapacity(partitions.count + other.partitions.count)
         var mine = partitions[...]
         for entry in other.partitions {

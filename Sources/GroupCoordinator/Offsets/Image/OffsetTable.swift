@@ -11,6 +11,8 @@ package struct OffsetTable: Equatable, Sendable {
         package internal(set) var name: String
         /// In order of partition.
         package internal(set) var partitions: [Entry]
+        /// Nil for offsets from before `FeatureLevel.offsetTopicIDs`.
+        var origin: OffsetOrigin?
     }
 
     package struct Entry: Equatable, Sendable {

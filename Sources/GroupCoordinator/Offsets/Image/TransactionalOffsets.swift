@@ -87,6 +87,10 @@ package struct TransactionalOffsets: Equatable, Sendable {
         return ended
     }
 
+    mutating func setOrigin(_ origin: OffsetOrigin, of topic: String, in group: String) {
+        for id in Array((offsets[group] ?? [:]).keys) { offsets[group]?[id]?.setOrigin(origin, of: topic) }
+    }
+
     /// Drops the partitions' pending offsets. A plain commit or a removal supersedes earlier writes of open transactions.
     mutating func remove(_ partitions: @autoclosure () -> [GroupPartition], of group: String) {
         guard let producers = offsets[group]?.keys else { return }

@@ -68,6 +68,11 @@ final class ConsumerGroupWorkload: SimulatedClient {
         }
         let name = "\(Self.prefix)\(Int.random(in: 1...2, using: &random))"
         change(name, deletes: random.chance(0.5), world)
+        if world.profile.hasSingleAddress, random.chance(0.3) {
+            let outage = world.profile.limits.groups.disconnectGrace.nanosecondsSaturating + 100_000_000
+            for process in groups.flatMap(\.processes) { process.loseConnections(for: outage, world) }
+            world.saw(.balancerRestarted)
+        }
         world.wake(index, after: Int64.random(in: 1...5_000_000_000, using: &random))
     }
 

@@ -93,6 +93,12 @@ final class ConsumerProcess: SimulatedClient {
         pause(for: world.profile.delayMax.nanosecondsSaturating, world)
     }
 
+    /// The path to the cluster fails for a while. The process keeps running, and keeps its partitions.
+    func loseConnections(for time: Int64, _ world: SimulatedWorld) {
+        links.hangUp(world)
+        pause(for: time, world)
+    }
+
     private func pause(for time: Int64, _ world: SimulatedWorld) { quietUntil = max(quietUntil, world.queue.now + time) }
 
     /// How long the application takes to revoke partitions. Rarely it misses the rebalance timeout.

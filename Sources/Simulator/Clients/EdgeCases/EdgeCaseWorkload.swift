@@ -13,6 +13,8 @@ enum EdgeCase: CaseIterable, Sendable {
     case offsetRaces
     /// See ``OddInputProducer``.
     case oddInputs
+    /// See ``TopicRecreator``.
+    case recreatedTopics
 }
 
 /// Creates the topics for the profile's ``EdgeCase``s, and then starts their clients.
@@ -106,6 +108,7 @@ final class EdgeCaseWorkload: SimulatedClient {
         if cases.contains(.oddInputs) {
             world.add { index, _ in OddInputProducer(index: index, group: odd.partitions[0].group, random: random.fork()) }
         }
+        if cases.contains(.recreatedTopics) { world.add { index, _ in TopicRecreator(index: index, nodes: nodes, random: random.fork()) } }
     }
 
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) { try state?.verify(world) }

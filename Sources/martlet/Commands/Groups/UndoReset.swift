@@ -59,6 +59,9 @@ struct UndoReset: AsyncParsableCommand {
             let rewind = try await OffsetRewind(undoing: entry, of: timeline, only: try await topics.places(client), client)
             if execute { try await rewind.apply(client) }
             rewind.noteMissing()
+            if id == nil, let later = timeline.entries.last(where: { $0.kind == .standaloneConsumer && $0.id > entry.id }) {
+                Console.note("later commits look like a standalone consumer's; to return to the offsets before them, add --id \(later.id)")
+            }
             if execute, !topics.isEmpty { Console.note("to undo the same entry for other topics, add --id \(entry.id)") }
             switch output {
             case .json:
