@@ -44,7 +44,9 @@ def private_network() -> Iterator[None]:
         if libc.unshare(CLONE_NEWNET) != 0:
             raise NoEngine(f"no network namespace: {os.strerror(ctypes.get_errno())}")
         try:
-            run("ip", "link", "set", "lo", "up")
+            loopback = subprocess.run(["ip", "link", "set", "lo", "up"], capture_output=True, text=True)
+            if loopback.returncode != 0:
+                raise NoEngine(f"no loopback interface: {loopback.stderr}")
             yield
         finally:
             assert libc.setns(original.fileno(), CLONE_NEWNET) == 0
@@ -90,9 +92,10 @@ def daemon(home: Path) -> Iterator[None]:
         yield
     finally:
         if process.poll() is None:
-            # The namespace's first process ends last, and `unshare` waits for it.
-            for child in run("pgrep", "--parent", process.pid).split():
-                os.kill(int(child), signal.SIGKILL)
+            # The namespace's first process ends last, and `unshare` waits for it. A failed engine may be ending already.
+            for child in subprocess.run(["pgrep", "--parent", str(process.pid)], stdout=subprocess.PIPE).stdout.split():
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(int(child), signal.SIGKILL)
         process.wait(DEADLINE)
         for top in [*Path("/sys/fs/cgroup").glob(f"*/{home.name}"), Path("/sys/fs/cgroup", home.name)]:
             for group, _, _ in os.walk(top, topdown=False):
