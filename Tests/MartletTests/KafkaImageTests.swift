@@ -126,6 +126,14 @@ final class KafkaImageTests {
         #expect(addresses(try options("MARTLET_CONTAINER_DEFAULTS=\(root)/container.yaml")) == ["PLAINTEXT \(expected)"])
     }
 
+    @Test func aStartScriptsPropertiesFileKeepsTheDataOnTheVolume() throws {
+        try write("listeners=PLAINTEXT://:9092\n", to: "/server.properties")
+        try write("2 1 8:1 /volumes/x /tmp/kafka-logs rw - ext4 /dev/sda rw\n", to: "/proc/self/mountinfo")
+        let environment = ["MARTLET_CONTAINER_DEFAULTS": root + "/martlet.yaml"]
+        let read = try ServeOptions.gather(config: root + "/server.properties", flags: [], environment: environment)
+        #expect(read.dataDirectory == root + "/tmp/kafka-logs")
+    }
+
     @Test func bitnamisMountedJaasFileEnablesPlain() throws {
         try write("KafkaServer { \(Self.plainModule) user_a=\"b\"; };", to: "/opt/bitnami/kafka/config/kafka_jaas.conf")
         let read = try options("KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092")

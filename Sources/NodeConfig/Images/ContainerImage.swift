@@ -12,6 +12,8 @@ struct ContainerImage {
 
     /// Whether the configuration file is the image's.
     private(set) var isPresent = false
+    /// Whether the node runs in the image, but with another configuration file.
+    private(set) var isReplaced = false
     /// The directory below which Kafka's images have their paths, without a slash at the end.
     private var root = ""
     private(set) var defaults: [Setting] = []
@@ -33,10 +35,14 @@ struct ContainerImage {
     }
 
     /// Keeps the image's addresses if another file has replaced the image's. On loopback, the node would be healthy but unreachable.
+    /// The search for a data volume stays on too.
     mutating func restoreDefaults(from path: String?, own: [String: Setting]) throws(ConfigurationError) {
-        guard !isPresent, own[OwnKey.listen.rawValue] == nil, let path, !path.isEmpty else { return }
+        guard !isPresent, let path, !path.isEmpty else { return }
         var shipped = try ConfigFile.read(path)
-        defaults = try ContainerImage(takenFrom: &shipped).defaults
+        let original = try ContainerImage(takenFrom: &shipped)
+        isReplaced = true
+        root = original.root
+        if own[OwnKey.listen.rawValue] == nil { defaults = original.defaults }
     }
 
     /// Where an absolute path of Kafka's images is on this machine.
@@ -47,7 +53,7 @@ struct ContainerImage {
 
     /// The default data directory of one of Kafka's images, if a volume is mounted at or above it.
     func mountedDataDirectory() throws(ConfigurationError) -> Setting? {
-        guard isPresent, let table = find(["/proc/self/mountinfo"]) else { return nil }
+        guard isPresent || isReplaced, let table = find(["/proc/self/mountinfo"]) else { return nil }
         let mounts: [Substring]
         do throws(FileProblem) {
             mounts = try TextFile.read(table).split(separator: "\n").compactMap { $0.split(separator: " ").dropFirst(4).first }
