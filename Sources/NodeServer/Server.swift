@@ -143,7 +143,9 @@ package struct Server {
             ServiceManager(logger: logger).reportServing()
             guard options.replacesKafka else { return }
             let phrases = "started (kafka.server.KafkaServer); Kafka Server started; Transitioning from RECOVERY to RUNNING"
-            logger.info("for tools that wait for Kafka's log: [KafkaServer id=\(configuration.id)] \(phrases)")
+            // Such a tool would wait forever if the log level hid this line.
+            let level: Logger.Level = Swift.max(.info, logger.logLevel)
+            logger.log(level: level, "for tools that wait for Kafka's log: [KafkaServer id=\(configuration.id)] \(phrases)")
         }
         do { try readyFile?.remove() } catch { logger.warning("\(error)") }
         for task in [returning] + updates { task.cancel() }

@@ -174,7 +174,7 @@ def test_the_start_scripts_of_kafkas_images_log_the_line_that_testcontainers_awa
         export KAFKA_LISTENERS=PLAINTEXT://:9092,BROKER://:9093,CONTROLLER://:9094 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
         export KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT KAFKA_INTER_BROKER_LISTENER_NAME=BROKER
         export KAFKA_NODE_ID=1 KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9094 KAFKA_LOG_FLUSH_INTERVAL_MESSAGES={2**63 - 1}
-        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://127.0.0.1:19092,BROKER://$(hostname):9093
+        export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://127.0.0.1:19092,BROKER://$(hostname):9093 KAFKA_LOG4J_ROOT_LOGLEVEL=WARN
         {STARTS[start]}"""
     with running("--publish=127.0.0.1:19092:9092", IMAGE, "sh", "-ec", script) as name:
         until("the line is logged", lambda: "Transitioning from RECOVERY to RUNNING" in docker("logs", name))

@@ -132,6 +132,7 @@ final class KafkaImageTests {
         let environment = ["MARTLET_CONTAINER_DEFAULTS": root + "/martlet.yaml"]
         let read = try ServeOptions.gather(config: root + "/server.properties", flags: [], environment: environment)
         #expect(read.dataDirectory == root + "/tmp/kafka-logs")
+        #expect(read.replacesKafka)
     }
 
     @Test func bitnamisMountedJaasFileEnablesPlain() throws {

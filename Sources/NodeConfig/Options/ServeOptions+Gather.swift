@@ -36,7 +36,7 @@ extension ServeOptions {
         // A node that has run alone before keeps doing so.
         if let error = kafka.missingPeers, !earlier.exists { throw error }
         var options = try ServeOptions(places: earlier.places)
-        options.replacesKafka = kafka.describesBroker
+        options.replacesKafka = kafka.describesBroker || (image.isReplaced && config?.hasSuffix(".properties") == true)
         options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)
         try options.placeEphemeralData(environment)
