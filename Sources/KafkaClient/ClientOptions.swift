@@ -24,6 +24,8 @@ public struct ClientOptions: Sendable {
     public var login: ClientLogin?
     /// How long a new connection waits for its first response; nil for `requestTimeout`. A frozen node still accepts connections.
     package var handshakeTimeout: Duration?
+    /// How long to wait for metadata; nil for `requestTimeout`. A value below `retryTimeout` leaves time to try another node.
+    package var metadataTimeout: Duration?
 
     public init() {}
 }

@@ -90,3 +90,30 @@ def test_tools_work_with_the_partitions_that_have_a_leader(new_cluster: Callable
         until("the readers continue", lambda: all(output().count("keyless") == 8 for output in (early, *late)))
         victim.start() if fault == "killed" else cluster.resume(victim)
         until("the readers include the partition", lambda: all(f"in-{lost}" in output() for output in late))
+
+
+def test_running_commands_outlast_a_frozen_bootstrap_node_and_a_frozen_leader(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    cluster = new_cluster(3)
+    node, victim = cluster.nodes[0], cluster.nodes[2]
+    node.martlet("topics", "create", "scratch", "-p", "3", "-r", "3")
+    until("each node leads a partition", lambda: {partition["leader"] for partition in cluster.partitions("scratch")} == {1, 2, 3})
+    led_by = {partition["leader"]: partition["index"] for partition in cluster.partitions("scratch")}
+    with contextlib.ExitStack() as stack:
+        output = stack.enter_context(following(victim, tmp_path / "output", "--timeout", "9"))
+        producers = []
+        for leader, bootstrap in ((1, victim), (3, node)):
+            command = [binary(), "produce", "scratch", "-p", str(led_by[leader]), "-b", bootstrap.address, "--timeout", "9"]
+            producers.append(stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, text=True)))
+            stack.callback(producers[-1].kill)
+            print("record-1", file=producers[-1].stdin, flush=True)
+        until("the first records are printed", lambda: output().count("record-1") == 2)
+        cluster.pause(victim)
+        stack.callback(cluster.resume, victim)
+        # This record goes to the frozen leader. The other producer writes later, when it must refresh its metadata.
+        print("record-2", file=producers[1].stdin, flush=True)
+        until("the leader is replaced", lambda: all(partition["leader"] in (1, 2) for partition in cluster.partitions("scratch")))
+        print("record-2", file=producers[0].stdin, flush=True)
+        for producer in producers:
+            producer.communicate(timeout=DEADLINE)
+        assert [producer.returncode for producer in producers] == [0, 0]
+        until("the later records are printed", lambda: output().count("record-2") == 2)

@@ -120,7 +120,7 @@ public actor KafkaClient {
         // In v0 an empty list means all topics, and there is no way to request none.
         if topics == [], connection.versions.highest(MetadataRequest.self) == 0 { request.topics = [] }
         do throws(KafkaClientError) {
-            let view = ClusterView(try await connection.send(request))
+            let view = ClusterView(try await connection.send(request, timeout: options.metadataTimeout))
             self.view = view
             if topics == nil { self.topics = [:] }
             for topic in view.topics { self.topics[topic.name] = topic.error.isNone ? topic : nil }

@@ -50,6 +50,8 @@ package final class BatchWriter {
     package func write(
         _ records: ArraySlice<ProducerRecord>, to place: TopicPartition, at time: Int64
     ) async throws -> (count: Int, baseOffset: Int64) {
+        let timeout: Duration = min(client.options.requestTimeout, .seconds(30))
+        var hasTimedOut = false
         while true {
             try await beginSession()
             let sequence = session?.sequences[place] ?? 0
@@ -57,7 +59,7 @@ package final class BatchWriter {
             let builder = try build(records, sequence: sequence, bytesMax: bytesMax, at: time)
             let batch = try builder.finish()
             do throws(KafkaClientError) {
-                let produced = try await client.produce(batch, to: place.topic, partition: place.partition, acks: acks)
+                let produced = try await client.produce(batch, to: place.topic, partition: place.partition, acks: acks, timeout: timeout)
                 // Sequence numbers wrap around to 0 after `Int32.max`.
                 session?.sequences[place] = (sequence &+ builder.recordCount) & .max
                 return (Int(builder.recordCount), produced.baseOffset)
@@ -65,6 +67,9 @@ package final class BatchWriter {
                 if error.code == .unknownProducerId, sequence > 0 {
                     // Kafka before 2.5 forgets an idle producer when its records are deleted.
                     session = nil
+                } else if case .timedOut(_, let api, _) = error, api == .produce, session != nil, !hasTimedOut {
+                    // An unresponsive leader has used up the time for retries. Its successor recognizes the batch if it was stored.
+                    hasTimedOut = true
                 } else if error.code != .messageTooLarge {
                     throw error
                 } else if builder.recordCount > 1 {

@@ -123,10 +123,13 @@ struct ClusterOptions: ParsableArguments {
     }
 
     /// Runs `body` with a client, which is closed afterwards.
-    func withClient<Value>(_ body: (KafkaClient) async throws -> Value) async throws -> Value {
+    ///
+    /// - Parameter failingOver: whether to give up early on a node that returns no metadata. `body` must then retry its lookups.
+    func withClient<Value>(failingOver: Bool = false, _ body: (KafkaClient) async throws -> Value) async throws -> Value {
         let target = try choice().target()
         var options = try await settledClient()
         options.handshakeTimeout = options.connectTimeout
+        if failingOver { options.metadataTimeout = min(options.requestTimeout, max(.seconds(2), options.requestTimeout / 3)) }
         let client = KafkaClient(bootstrap: target.addresses, options: options)
         do {
             try await BootstrapCheck.run(client, bootstrap: target.addresses)

@@ -138,7 +138,7 @@ struct Consume: AsyncParsableCommand {
         let printer = RecordPrinter(layout, max: max ?? count, decoding: try RecordDecoding(decoding, for: layout))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
-        try await cluster.withClient { client in
+        try await cluster.withClient(failingOver: true) { client in
             var options = ConsumerOptions()
             (options.readsCommitted, options.retryTimeout) = (isolation == .committed || readCommitted, client.options.retryTimeout)
             (options.recordsMax, options.fetchBytesMax, options.partitionBytesMax) = (.max, 8 << 20, 8 << 20)

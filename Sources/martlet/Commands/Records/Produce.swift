@@ -122,7 +122,7 @@ struct Produce: AsyncParsableCommand {
         if files.contains("-") || files.isEmpty && values.isEmpty && !(tombstone && key != nil) {
             try cluster.choice().target().requirePasswordFromElsewhere()
         }
-        try await cluster.withClient { client in
+        try await cluster.withClient(failingOver: true) { client in
             let sender = RecordSender(client, codec: compression.codec, acks: acks, printsOffsets: output == .json)
             do {
                 if let target { try await sender.prepare(target, partition: partition) }
