@@ -97,7 +97,7 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
         #expect(try Set(different.map(hash)).count == different.count)
     }
 
-    @Test(arguments: ["a=1 &&", "a=1 AND b=2", "(a=1 || b) && c", "a='1 && b"])
+    @Test(arguments: ["a=1 &&", "a=1 AND b=2", "a='x' AND b='y'", "(a=1 || b) && c", "a='1 && b"])
     func aConditionThatWouldSilentlyMatchNothingIsRejected(condition: String) {
         #expect(throws: FormatError.self) { try FieldCondition(condition) }
     }

@@ -59,7 +59,9 @@ private struct FieldComparison: Sendable {
         isQuoted = operand.count >= 2 && operand.first == operand.last && (operand.first == "\"" || operand.first == "'")
         let words = operand.lowercased().split(separator: " ")
         let joinsByWord = words.contains { ["and", "or", "&", "|"].contains($0) } && operand.contains { "<>=".contains($0) }
-        guard isQuoted || !joinsByWord, path.first != UInt8(ascii: "(") else {
+        // `a='x' AND b='y'` also has a quote at both ends of its operand.
+        let isOneString = isQuoted && !operand.dropFirst().dropLast().contains(where: { $0 == operand.first })
+        guard isOneString || !joinsByWord, path.first != UInt8(ascii: "(") else {
             throw FormatError("join conditions with && or ||, without parentheses, or put the value in quotes")
         }
         self.path = path.first == Self.dot ? path : [Self.dot] + path
