@@ -186,7 +186,7 @@ struct JSONRecords {
             guard object[part + "Decoded"]?.contentHash != hash else { continue }
             throw Problem(
                 text: "\(part)Decoded was changed, but martlet cannot encode it: use a producer with a serializer, "
-                    + "or remove \(part)Decoded to send the original \(part)")
+                    + "or remove \(part)Decoded to send the original \(part). Tools such as jq 1.6 change it by rounding large integers")
         }
     }
 
