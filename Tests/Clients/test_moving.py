@@ -1,5 +1,6 @@
 """The way from one cluster to another, and back, as docs/kafka/migration.md has it."""
 
+import importlib
 import json
 import os
 import pathlib
@@ -7,6 +8,7 @@ import random
 import signal
 import subprocess
 import sys
+import types
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -380,3 +382,11 @@ def test_requests_for_partitions_have_the_timeout_that_kafka_needs(new_node: Cal
         martlet(node, "topics", "create", "t")
         martlet(node, "topics", "alter", "t", "--partitions", "9")
     assert [int.from_bytes(sent.tail[-6:-2]) for sent in proxy.exchanges if sent.key == create_partitions] == [30_000] * 2
+
+
+def test_retention_that_a_server_does_not_report_is_a_risk(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.syspath_prepend(ROOT / "scripts")
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+    cluster = types.SimpleNamespace(configs=lambda topic: {"cleanup.policy": "delete", "retention.ms": "1000"})
+    [problem] = importlib.import_module("lib.copying.losses").lossy_settings(cluster, cluster, "t")
+    assert "cannot be compared" in problem

@@ -29,10 +29,12 @@ def corrections(old: dict[str, str], new: dict[str, str]) -> dict[str, str]:
 
 
 def lossy_settings(source: Cluster, target: Cluster, topic: str) -> list[str]:
-    old, new = source.configs(topic), target.configs(topic)
+    # A server other than Kafka may omit some of these.
+    needed = ("cleanup.policy", "retention.ms", "retention.bytes")
+    old, new = (configs if all(configs.get(key) is not None for key in needed) else {} for configs in (source.configs(topic), target.configs(topic)))
     problems = []
     if not old or not new:
-        problems.append(f"the retention of topic {topic} cannot be compared: that needs DescribeConfigs in both clusters")
+        problems.append(f"the retention of topic {topic} cannot be compared: both clusters must report it, which needs DescribeConfigs")
     for key, value in corrections(old, new).items() if new else ():
         command = f"`martlet topics alter {topic} --config {key}={value}`"
         if key == "message.timestamp.type":
