@@ -35,8 +35,10 @@ final class PresenceWatch: CoreService {
         let node = context.node
         let silent = node.nodes.silent().filter(node.gateway.leaders.isReplaced)
         let absent = absences.look(for: context.gateway.metadata.nodes.keys, presence, silent: silent, at: now)
-        let newlyAbsent = absent.subtracting(node.nodes.absent)
+        let (wereAbsent, wereLongAbsent) = (node.nodes.absent, node.nodes.longAbsent)
         node.nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
+        // A consumer may send its first refresh over a connection that has never fetched, where the node is listed for longer.
+        let newlyAbsent = absent.subtracting(wereAbsent).union(node.nodes.longAbsent.subtracting(wereLongAbsent))
         guard !newlyAbsent.isDisjoint(with: silent) else { return }
         for inbox in node.gateway.inboxes { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }

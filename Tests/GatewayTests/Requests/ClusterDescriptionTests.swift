@@ -42,6 +42,23 @@ import Testing
         #expect(try clients.map { try metadata($0).brokers.count } == [2, 2, 2])
     }
 
+    @Test func aConsumerRefreshesAgainWhenNoConnectionListsTheSilentNode() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        let client = try ClusterConnection(to: 1, of: cluster)
+        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.numPartitions, $0.replicationFactor) = (-1, -1) }
+        topic.name = NodeFixture.topic
+        topic.assignments = [.with { $0.brokerIds = [1] }]
+        _ = try client.send(CreateTopicsRequest.with { ($0.timeoutMs, $0.topics) = (5000, [topic]) }, version: 7)
+        func fetch(after seconds: Int) throws -> ErrorCode {
+            try cluster.advance(by: .seconds(seconds))
+            return try client.send(NodeFixture.fetch(from: 0), version: 12).responses[0].partitions[0].errorCode
+        }
+        try #require(try fetch(after: 1) == .none)
+        cluster.paused = [3]
+        let codes = try [4, 1, 6, 1].map { try fetch(after: $0) }
+        #expect(codes == [.notLeaderOrFollower, .none, .notLeaderOrFollower, .none])
+    }
+
     @Test func aSingleAddressHasSpareBrokersOnlyForRecentLibrdkafka() throws {
         let nodes = try SingleAddressCluster()
         for (name, version, count) in [
