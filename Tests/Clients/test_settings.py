@@ -5,6 +5,7 @@ import signal
 import socket
 import subprocess
 import time
+from collections.abc import Callable
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
@@ -177,3 +178,10 @@ def test_limits_of_groups_change_while_coordinators_run(martlet):
 def test_a_reload_does_not_end_a_node_without_certificates(martlet: Node) -> None:
     martlet.process.send_signal(signal.SIGHUP)
     assert martlet.answers(5)
+
+
+def test_a_topic_setting_without_effect_is_named(new_node: Callable[..., Node]) -> None:
+    node = new_node({})
+    for command in ("create", "alter"):
+        output = node.martlet("topics", command, "orders", "--config", "remote.copy.lag.ms=5", "--config", "retention.ms=1d")
+        assert "remote.copy.lag.ms has no effect" in output and "retention.ms" not in output

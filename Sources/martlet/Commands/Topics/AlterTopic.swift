@@ -64,6 +64,7 @@ struct AlterTopic: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             do { try await check(client) } catch { throw TopicSetting.explained(error, keys: configs.map(\.key) + deletedConfigs) }
+            TopicSetting.noteIneffective(configs.map(\.key))
             let plan = try await plan(client)
             if !options.dryRun {
                 try await apply(plan, client)

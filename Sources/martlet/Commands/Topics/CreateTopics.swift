@@ -43,6 +43,7 @@ struct CreateTopics: AsyncParsableCommand {
 
     func run() async throws {
         do { try await create() } catch { throw TopicSetting.explained(error, keys: configs.map(\.key)) }
+        TopicSetting.noteIneffective(configs.map(\.key))
     }
 
     private func create() async throws {

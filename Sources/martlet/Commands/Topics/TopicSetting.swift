@@ -4,6 +4,14 @@ import NodeConfig
 
 /// Explains a cluster's rejection of a topic setting. Other servers have other settings, so names are not checked beforehand.
 enum TopicSetting {
+    /// Names the settings that Martlet accepts only because Kafka's tools set them.
+    static func noteIneffective(_ keys: [String]) {
+        for key in keys {
+            guard let config = TopicConfigs.definition(key)?.config, config.effect == .stored else { continue }
+            Console.note("\(key) has no effect in Martlet. \(config.documentation)")
+        }
+    }
+
     static func explained(_ error: any Error, keys: [String]) -> any Error {
         guard let error = error as? KafkaClientError, error.code == .invalidConfig,
             let key = keys.first(where: { TopicConfigs.definition($0) == nil && "\(error)".contains($0) })
