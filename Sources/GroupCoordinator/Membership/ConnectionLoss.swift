@@ -20,21 +20,34 @@ final class ConnectionLoss {
     private(set) var isInconclusive: Bool
     /// The same client has joined as a new member, so it has restarted. No witness is needed then.
     var isSuperseded = false
+    /// Another member's connection has outlasted this one, and that member was then told to rejoin.
+    private var isOutlasted = false
 
     /// - Parameter latest: the group's latest loss, which this one replaces.
     init(of member: String, at closedAt: Instant, isProxied: Bool, latest: inout ConnectionLoss?) {
         (self.member, self.closedAt, isInconclusive) = (member, closedAt, isProxied)
-        if let latest, closedAt - latest.closedAt <= Self.coincidence, latest.member != member || latest.isInconclusive {
+        if let latest, closedAt - latest.closedAt <= Self.coincidence,
+            latest.isInconclusive || (latest.member != member && !latest.isOutlasted)
+        {
             (latest.isInconclusive, isInconclusive) = (true, true)
         }
         latest = self
+    }
+
+    /// Notes that a heartbeat gets REBALANCE_IN_PROGRESS. Some clients (kafka-go) then close their connection and rejoin on a new one,
+    /// which is no outage of the path.
+    func noteRejoin(ofMemberConnectedAt connectedAt: Instant) {
+        if connectedAt <= closedAt { isOutlasted = true }
     }
 
     /// Whether the member would have returned by now if it were alive. A witness that connected after the close shows only that the path
     /// works again, and the member may still be waiting between two attempts.
     func provesDeath(given witnesses: some Sequence<Witness>, _ limits: GroupLimits, at now: Instant) -> Bool {
         if isInconclusive { return false }
-        return isSuperseded
-            || witnesses.contains { $0.lastSeen > closedAt && ($0.connectedAt <= closedAt || $0.connectedAt + limits.reconnectWait <= now) }
+        if isSuperseded { return true }
+        return witnesses.contains { witness in
+            guard witness.lastSeen > closedAt else { return false }
+            return isOutlasted || witness.connectedAt <= closedAt || witness.connectedAt + limits.reconnectWait <= now
+        }
     }
 }

@@ -109,6 +109,25 @@ import Testing
         #expect(joins[0].value?.members.count == 2 && causes() == [.disconnected])
     }
 
+    /// kafka-go closes its connection when it learns of a rebalance, which may be within a second of the crash.
+    @Test(arguments: [500, 2000]) func membersThatRejoinOnNewConnectionsDoNotDelayARemoval(milliseconds: Int) {
+        let all = members(3)
+        coordinator.stable(all)
+        _ = all[2].beat()
+        all[2].disconnect(isGone: true)
+        coordinator.advance(.milliseconds(milliseconds))
+        for (serial, member) in zip((10 as UInt64)..., all.prefix(2)) {
+            #expect(member.beat() == .rebalanceInProgress)
+            member.disconnect()
+            member.client.connection = ConnectionID(core: 0, serial: serial)
+            member.client.connectedAt = coordinator.now
+        }
+        let joins = all.prefix(2).map { $0.sendJoin() }
+        #expect(joins[0].isOpen)
+        coordinator.advance(.seconds(4))
+        #expect(joins[0].value?.members.count == 2)
+    }
+
     /// kafka-go before 0.4 does so, and is silent for a heartbeat's interval after it has synced.
     @Test func whoJoinsOverOneConnectionAndLivesOnAnotherIsNotMissedBetweenThem() {
         let all = members(3)

@@ -34,7 +34,9 @@ extension ClassicProtocol {
         member.answerHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
         switch group.phase {
-        case .empty, .preparing: decision.answerHeartbeat(reply, .rebalanceInProgress)
+        case .empty, .preparing:
+            group.latestLoss?.noteRejoin(ofMemberConnectedAt: client.connectedAt)
+            decision.answerHeartbeat(reply, .rebalanceInProgress)
         case .completing: decision.answerHeartbeat(reply, .none)
         case .stable:
             let hold = Self.hold(atMost: holdFor, interval: member.heartbeatInterval, session: member.sessionTimeout, state.limits)
