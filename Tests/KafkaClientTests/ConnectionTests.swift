@@ -38,6 +38,22 @@ struct ConnectionTests {
         }
     }
 
+    @Test func transactionalOffsetsWithoutTopicIDsAreSentByName() async throws {
+        let seen = Atomic<Int>(-1)
+        try await with(served: [.apiVersions: 0...4, .txnOffsetCommit: 0...6]) { header, _ in
+            seen.store(Int(header.requestApiVersion), ordering: .relaxed)
+            return .frames([try ScriptedServer.frame(TxnOffsetCommitResponse(), to: header)])
+        } _: { connection in
+            var request = TxnOffsetCommitRequest()
+            request.topics = [.with { $0.name = "t" }]
+            _ = try await connection.send(request)
+            #expect(seen.load(ordering: .relaxed) == 5)
+            request.topics[0].topicId = KafkaUUID(high: 1, low: 2)
+            _ = try await connection.send(request)
+            #expect(seen.load(ordering: .relaxed) == 6)
+        }
+    }
+
     @Test func anApiThatTheNodeLacksIsRefusedWithoutSending() async throws {
         try await with { _, _ in
             .close

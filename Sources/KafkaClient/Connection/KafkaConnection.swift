@@ -1,3 +1,4 @@
+import KafkaMessages
 public import KafkaProtocol
 public import NIOCore
 public import TransportSecurity
@@ -47,6 +48,13 @@ public final class KafkaConnection: Sendable {
     public func send<Request: RequestMessage>(
         _ request: Request, newest: Int16? = nil, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
+        var newest = newest
+        // v6 has topic ids only. Programs that were written before it set only the names.
+        if Request.apiKey == .txnOffsetCommit, let commit = request as? TxnOffsetCommitRequest,
+            commit.topics.contains(where: { $0.topicId == .zero })
+        {
+            newest = min(newest ?? .max, 5)
+        }
         guard let version = versions.highest(Request.self, newest: newest) else { throw .unsupported(Request.apiKey, at: "\(address)") }
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Request.Response, KafkaClientError>, Never>) in
             whenLoggedIn { self.pipe.value.send(request, version: version, timeout: timeout) { done.resume(returning: $0) } }
