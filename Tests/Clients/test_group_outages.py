@@ -50,7 +50,9 @@ def test_a_load_balancer_that_restarts_costs_no_member_its_place(new_node: Calla
         proxy.drop(set(proxy.open))
         time.sleep(6)
         proxy.is_down = False
-        assert [len(group.rebalances()) for group in groups] == before
+        # The Java consumer may rejoin by itself when the path is back.
+        for group, count in zip(groups, before):
+            assert {cause["kind"] for rebalance in group.rebalances()[count:] for cause in rebalance["causes"]} <= {"leaderRejoined"}
 
 
 def test_a_topic_recreated_while_coordinators_are_frozen_inherits_no_offsets(new_cluster: Callable[..., Cluster]) -> None:
