@@ -1,5 +1,21 @@
+{{/* Takes a target, a prefix and a map, and joins nested keys with dots. `--set config.super.users=...` produces nested keys. */}}
+{{- define "martlet.flatten" -}}
+{{- range $key, $value := last . }}
+  {{- $name := print (index $ 1) $key }}
+  {{- if kindIs "map" $value }}
+    {{- include "martlet.flatten" (list (first $) (print $name ".") $value) }}
+  {{- else if hasKey (first $) $name }}
+    {{- fail (printf "config: %s is set twice, with dots and as nested keys" $name) }}
+  {{- else }}
+    {{- $_ := set (first $) $name $value }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The settings that follow from the values. None depends on replicas, so scaling restarts no node. */}}
 {{- define "martlet.ownSettings" -}}
+{{- $config := dict }}
+{{- include "martlet.flatten" (list $config "" .Values.config) }}
 {{- $protocol := include "martlet.protocol" . -}}
 data-dir: /var/lib/martlet/data
 peers:
@@ -19,7 +35,7 @@ single.address.listeners: EXTERNAL
 {{- end }}
 {{- if .Values.auth.enabled }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: {{ list "User:admin" (get .Values.config "super.users") | compact | join ";" | quote }}
+super.users: {{ list "User:admin" (get $config "super.users") | compact | join ";" | quote }}
 first-user.name: admin
 first-user.password-file: /etc/martlet/admin/password
 {{- end }}
@@ -34,11 +50,13 @@ archive.{{ $key }}: {{ quote $value }}
 {{- end }}
 
 {{- define "martlet.settings" -}}
+{{- $config := dict }}
+{{- include "martlet.flatten" (list $config "" .Values.config) }}
 {{- $own := include "martlet.ownSettings" . | fromYaml }}
-{{- range keys (omit .Values.config "super.users") }}
+{{- range keys (omit $config "super.users") }}
   {{- if or (hasKey $own .) (has . (list "node.id" "broker.id" "advertised" "advertised.listeners" "listeners" "log.dirs" "peer-advertised")) }}
     {{- fail (printf "config: remove %s, which the chart sets" .) }}
   {{- end }}
 {{- end }}
-{{- merge $own .Values.config | toYaml }}
+{{- merge $own $config | toYaml }}
 {{- end }}

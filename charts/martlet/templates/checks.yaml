@@ -15,6 +15,8 @@
     {{- if not (or $.Values.auth.enabled .allowAnonymous) }}
       {{- fail "anybody who reaches the external Service would have full access: set auth.enabled=true, or external.allowAnonymous=true" }}
     {{- end }}
+    {{- if and .sourceRanges (ne .type "LoadBalancer") }}{{ fail "external.sourceRanges needs external.type=LoadBalancer" }}{{ end }}
+    {{- if and (eq .type "NodePort") (eq (int .port) 9096) }}{{ fail "set external.port to a node port, usually from 30000 to 32767" }}{{ end }}
     {{- if and (eq .mode "single") (contains "{id}" .host) }}{{ fail "{id} in external.host needs external.mode=perNode" }}{{ end }}
     {{- if and (eq .mode "perNode") (ne .type "NodePort") (not (contains "{id}" .host)) }}
       {{- fail "each node needs its own external.host, such as kafka-{id}.example.com" }}
