@@ -56,7 +56,10 @@ extension KafkaConsumer {
         await client.doubtView()
     }
 
-    private var canReadOthers: Bool { options.toleratesOutages && readers.values.contains { $0.failingSince == nil } }
+    private var canReadOthers: Bool {
+        let now = ContinuousClock.now
+        return options.toleratesOutages && readers.values.contains { now - ($0.failingSince ?? now) < options.retryTimeout }
+    }
 
     private func note(_ error: KafkaClientError, of partition: TopicPartition) {
         let since = readers[partition]?.failingSince ?? .now
