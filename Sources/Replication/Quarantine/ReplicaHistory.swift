@@ -36,7 +36,7 @@ public struct ReplicaHistory: Equatable, Sendable {
 /// How a replica that may have lost entries and votes can take part in its Raft group again.
 ///
 /// Every commit and every election involved a majority. If the voters whose history is unknown are no majority, an intact replica has
-/// therefore seen each of them. The most up-to-date log then holds all committed entries (Raft §5.4.1).
+/// therefore seen each of them. The most up-to-date voter's log then holds all committed entries (Raft §5.4.1).
 public enum QuarantineVerdict: Equatable, Sendable {
     /// The replica continues in `term`. It supports only candidates whose logs reach `floor`, and that includes itself.
     case rejoin(floor: LogPosition, term: Term)
@@ -51,7 +51,11 @@ public enum QuarantineVerdict: Equatable, Sendable {
     public init(own: ReplicaHistory, others: [ReplicaHistory], responded: Set<NodeID>, formerLast: LogPosition? = nil) {
         let all = [own] + others
         func newest(_ reports: [ReplicaHistory]) -> ReplicaHistory { reports.max { !$0.last.isAtLeastAsUpToDate(as: $1.last) } ?? own }
-        let (floor, members) = (newest(all).last, newest(all.filter { !$0.voters.isEmpty }))
+        // A learner cannot be elected, so no candidate might ever reach its uncommitted entries.
+        let voting = Set(all.flatMap { $0.voters + $0.outgoing })
+        let (floor, members) = (
+            newest(all.filter { voting.contains($0.member) || $0.voters.isEmpty }).last, newest(all.filter { !$0.voters.isEmpty })
+        )
         // A voter without a report counts as having lost everything.
         func hasMajority(with loss: HistoryLoss) -> Bool {
             [members.voters, members.outgoing].contains { voters in

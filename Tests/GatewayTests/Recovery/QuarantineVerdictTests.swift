@@ -47,6 +47,10 @@ import Testing
         #expect(verdict(own, other, replica(3, last: 8), formerLast: 9) == .needsRecovery)
     }
 
+    @Test func entriesThatOnlyALearnerHasDoNotBlockTheElection() {
+        #expect(verdict(replica(3, last: 5, .suspected), replica(1, last: 6), replica(2, last: 5), replica(4, last: 9)) == rejoin(at: 6))
+    }
+
     @Test func theNewestConfigurationDecidesWhoIsMissing() {
         #expect(verdict(replica(3, last: 5, .proven), replica(1, last: 5), replica(2, last: 9, of: [2, 3, 4])) == .wait(for: [NodeID(4)]))
     }
