@@ -4,6 +4,7 @@ package import Environment
 import Gateway
 import NIOCore
 import PeerCalls
+import Raft
 package import Replication
 
 // Handles frames and connection events from other nodes. Thread-safe.
@@ -13,8 +14,26 @@ extension Node {
     package func receive(_ frame: PeerFrame, from peer: NodeID) {
         guard !ClusterEpoch(self).isRetired(peer) else { return }
         if nodes.heard(peer, at: environment.clock.now) { came(peer) }
-        if !frame.messages.isEmpty || !frame.snapshots.isEmpty, gate.admits(frame, from: peer) { spread(frame, from: peer) }
+        if !frame.messages.isEmpty || !frame.snapshots.isEmpty, gate.admits(frame, from: peer), !isFromForgottenCluster(frame, peer) {
+            spread(frame, from: peer)
+        }
         for note in frame.notes { take(note, from: peer) }
+    }
+
+    /// Whether a peer leads or campaigns although this node believes that it is alone, as it does in a backup from before the cluster grew.
+    /// The peer's ``HistoryReport`` must then come first.
+    private func isFromForgottenCluster(_ frame: PeerFrame, _ peer: NodeID) -> Bool {
+        guard !gate.isEnabled, !gate.hasCleared(peer) else { return false }
+        let image = gateway.metadata.current
+        guard image.featureLevel >= .journalWitnesses, image.nodes.count == 1, image.voter(on: configuration.id) == identity.voter else {
+            return false
+        }
+        return frame.messages.contains { each in
+            switch each.message.kind {
+            case .preVoteResponse, .voteResponse, .appendResponse, .heartbeatResponse, .snapshotResponse: false
+            case .preVote, .vote, .append, .heartbeat, .snapshotOffer, .timeoutNow: true
+            }
+        }
     }
 
     func spread(_ frame: PeerFrame, from peer: NodeID) {
