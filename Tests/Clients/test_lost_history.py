@@ -257,6 +257,11 @@ def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_
     node.stop()
     newer = data(node).rename(node.directory / "newer")
     old.rename(data(node))
+    for other in others:
+        cluster.pause(other)
+    node.start()
+    for other in others:
+        cluster.resume(other)
     refuses_to_run(node, "[outdated_backup]")
     refuses_to_run(node, RETIRED)
     if keep == "cluster":
