@@ -29,7 +29,8 @@ package final class AppendQueues: CorePart {
 
     init(runtime: CoreRuntime, engine: any StorageEngine, budget: NodeBudget, limits: ConnectionLimits) {
         (self.runtime, self.engine, self.budget) = (runtime, engine, budget)
-        budgetBytes = max(budget.bytesMax, limits.requestBytesInFlightMax)
+        // One request may be larger than the whole budget.
+        budgetBytes = max(budget.bytesMax, limits.requestBytesInFlightMax, limits.frameBytesMax)
     }
 
     static func part(of core: GatewayCore) -> AppendQueues { core.appendQueues }
