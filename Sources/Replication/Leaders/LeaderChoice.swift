@@ -64,6 +64,12 @@ public struct LeaderChoice {
         replica.raft.appliesBeforeSync = replica.group == .metadata && isFollower && core.ranking.sick[core.voter.node] != nil
     }
 
+    /// A transfer can reach a node just before its disk is reported. Its higher term deposes the leader, but it cannot win the election.
+    func campaignIfDeposed(_ replica: Replica, by node: NodeID) {
+        guard replica.raft.leader == nil, core.ranking.shuns(node, in: replica.configuration, core.presence) else { return }
+        replica.raft.campaign(prompt: true)
+    }
+
     private func hasVotedForHealthyPeer(_ replica: Replica) -> Bool {
         guard let candidate = replica.raft.hardState.vote?.node else { return false }
         return candidate != replica.node && core.presence.isHere(candidate) && core.ranking.sick[candidate] == nil
