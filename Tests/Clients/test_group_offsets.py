@@ -135,7 +135,7 @@ def reset(node: Node, library: str) -> None:
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
         first.leave()
         empty = lambda: group.state() == ("Empty", [])  # noqa: E731
-        group.wait_for("empty", empty, timeout=20)  # kafka-go 0.2.1 closes its connections and never says that it leaves
+        group.wait_for("empty", empty, timeout=75)  # kafka-go 0.2.1 sends no LeaveGroup, so its session must time out
         assert group.committed() == ends
         ConfluentGroups(node.address).alter(group.name, group.topic, {0: 3, 1: ends[1] - 1})
         second = group.member()
