@@ -38,7 +38,8 @@ def life(node: Node, library: str, assignor: str) -> None:
         group.wait_shared([a, b])
         c.tell("join")
         group.wait_shared([a, b, c])
-        time.sleep(0.5)
+        # kafka-go leaves by closing its connection. Within a second of the closes of a rebalance, that looks like an outage of the path.
+        time.sleep(2 if library == "kafka-go" else 0.5)
         b.leave()
         group.wait_shared([a, c], timeout=20)  # sooner than its session would end
         d.tell("join")
