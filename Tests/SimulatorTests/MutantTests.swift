@@ -49,7 +49,7 @@ import Testing
 
     /// One seed in four to ten catches these.
     @Test(arguments: [
-        Mutant.conflictKept, .sessionNotRebuilt, .controllerUnconfirmed, .coordinatorUnconfirmed, .refusedBeginningForgotten,
+        Mutant.conflictKept, .sessionNotRebuilt, .controllerUnconfirmed, .coordinatorUnconfirmed,
         .beginningAtFormerLeaderForgotten, .tombstonesGoBeforeArchive, .overtakenBatchForgotten,
     ])
     func isCaughtWithinFiftySeeds(mutant: Mutant) { expectCaught(mutant, seeds: 50) }

@@ -8,8 +8,9 @@ import Testing
 /// nobody who believes it. (The simulator's seed 41146: two nodes followed a leader again that was gone with its disk, and waited for it
 /// for ever.)
 @Suite struct FormerLifeTests {
-    @Test func whatAMemberSaidThatHasGoneWithItsDiskIsNotHeard() throws {
-        let fixture = try NodeFixture()
+    /// With witnesses, a single node also ignores the current voter, until that has reported what it remembers of the node.
+    @Test(arguments: [false, true]) func whatAMemberSaidThatHasGoneWithItsDiskIsNotHeard(hasWitnesses: Bool) throws {
+        let fixture = try NodeFixture(features: .first...(hasWitnesses ? .journalWitnesses : FeatureLevel.journalWitnesses.previous))
         let core = try #require(fixture.cores.first { $0.replication.replica(.metadata) != nil })
         let replica = try #require(core.replication.replica(.metadata))
         let own = fixture.node.identity.voter
@@ -29,6 +30,6 @@ import Testing
         say(former)
         #expect(replica.term < later)
         say(current)
-        #expect(replica.term >= later)
+        #expect((replica.term < later) == hasWitnesses)
     }
 }

@@ -33,6 +33,24 @@ import TransactionCoordinator
         }
     }
 
+    @Test(arguments: [nil, Mutant.refusedBeginningForgotten])
+    func aLeaderWaitsForAFirstBatchThatItHasRejected(mutant: Mutant?) throws {
+        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)
+        try cluster.createPartition(on: [1])
+        try #require(try cluster.append(.record(), on: 1) == .success(0))
+        try cluster.run(for: .seconds(60))
+        var stale = try AppendBatch.record(sequence: 0)
+        stale.currentLeaderEpoch = 0
+        try #require(try cluster.append(stale, on: 1) == .failure(.fencedLeaderEpoch))
+
+        let results = try [1, 0, 1].map { try cluster.append(.record(sequence: $0), on: 1) }
+        if mutant == nil {
+            #expect(results == [.failure(.earlierBatchAwaited), .success(1), .success(2)])
+        } else {
+            #expect(results[1] == .failure(.outOfOrderSequence(expected: 2, got: 0)))
+        }
+    }
+
     /// The simulated producers retry within seconds, so random runs almost never reach ``Coverage/sequenceOutOfOrder``.
     @Test func aSequenceGapIsRetriableAfterALeaderChangeAndOutOfOrderLater() throws {
         let cluster = try ScriptedCluster(nodes: 3, mutant: nil)
