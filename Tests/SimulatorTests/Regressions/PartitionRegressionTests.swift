@@ -39,9 +39,9 @@ import TransactionCoordinator
         try cluster.createPartition(on: [1])
         try #require(try cluster.append(.record(), on: 1) == .success(0))
         try cluster.run(for: .seconds(60))
-        var stale = try AppendBatch.record(sequence: 0)
-        stale.currentLeaderEpoch = 0
-        try #require(try cluster.append(stale, on: 1) == .failure(.fencedLeaderEpoch))
+        var rejected = try AppendBatch.record(sequence: 0)
+        rejected.currentLeaderEpoch = .max
+        try #require(try cluster.append(rejected, on: 1) == .failure(.unknownLeaderEpoch))
 
         let results = try [1, 0, 1].map { try cluster.append(.record(sequence: $0), on: 1) }
         if mutant == nil {
