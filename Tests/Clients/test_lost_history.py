@@ -16,7 +16,7 @@ from harness.records import Record
 from harness.waiting import until
 from harness.wire import Wire
 
-pytestmark = [pytest.mark.sleeps, pytest.mark.timeout(180)]
+pytestmark = [pytest.mark.sleeps(seconds=240), pytest.mark.timeout(180)]
 
 NewCluster = Callable[..., Cluster]
 LOST = "this node has lost data that it acknowledged"
@@ -170,7 +170,10 @@ def test_a_rolled_back_node_repairs_itself_beside_a_running_leader(new_cluster: 
 def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_cluster: NewCluster) -> None:
     cluster, values = filled(new_cluster, replicas=1)
     node = cluster.leader("t", 0)
-    old = snapshot(cluster, node)
+    # A stop checkpoints the metadata, without which the node would not serve alone.
+    node.stop()
+    old = shutil.copytree(data(node), node.directory / "snapshot")
+    cluster.start()
     write(cluster, "lost")
     for stopped in sorted(cluster.nodes, key=lambda other: other is not node):
         stopped.stop()
@@ -253,8 +256,12 @@ def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_
     old = snapshot(cluster, node)
     others = [cluster.add(), cluster.add()]
     until_witnessed(cluster)
+    until("all nodes vote", lambda: "Raft group 0: voters 1, 2, 3" in (node.directory / "node.log").read_text())
+    until_healthy(cluster)
     later = write(cluster, "later")
     node.stop()
+    # The others have a controller of their own, and so do not ask the backup to admit them.
+    others[0].martlet("topics", "create", "without-node-1", "--replication-factor", "3")
     newer = data(node).rename(node.directory / "newer")
     old.rename(data(node))
     for other in others:
@@ -264,12 +271,14 @@ def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_
         cluster.resume(other)
     refuses_to_run(node, "[outdated_backup]")
     refuses_to_run(node, RETIRED)
+    # A node that the backup has contacted as a leader may have stopped too, with its data intact.
+    for other in others:
+        other.kill()
     if keep == "cluster":
         mount(node, newer)
         values += later
     else:
         for other in others:
-            other.kill()
             shutil.rmtree(data(other))
         node.arguments.append("--accept-data-loss")
     cluster.start()
