@@ -227,9 +227,9 @@ let package = Package(
 
         // Tools
         module("SchemaModel"),
-        executable("schema-compiler", ["SchemaModel"], path: "Sources/SchemaCompiler"),
+        executable("schema-compiler", ["SchemaModel"], path: "Sources/Tools/SchemaCompiler"),
 
-        executable("wire-benchmark", ["KafkaProtocol", "KafkaMessages", bytes], path: "Sources/WireBenchmark"),
+        executable("wire-benchmark", ["KafkaProtocol", "KafkaMessages", bytes], path: "Sources/Tools/WireBenchmark"),
 
         // A package of its own. It is a target here too, so that the tests have it without a second build of the library.
         executable("lines-example", ["KafkaClient"], path: "Examples/Lines/Sources", flags: settingsUnoptimised),
@@ -238,8 +238,8 @@ let package = Package(
         module(
             "NodeFixtures",
             ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "Simulator", bytes],
-            path: "Tests/NodeFixtures"),
-        executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/RequestCosts"),
+            path: "Tests/Broker/NodeFixtures"),
+        executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/Broker/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
@@ -309,6 +309,33 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
+let layers: KeyValuePairs<String, [String]> = [
+    "Base": ["Environment"],
+    "Base/C": ["CChecksums", "CExpat", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
+    "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
+    "Security": ["Authentication", "Authorization", "Quotas"],
+    "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
+    "State": ["RecordLog", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator", "TransactionCoordinator"],
+    "Broker": ["ClusterHealth", "PeerCalls", "Gateway", "AdminHandlers", "Node"],
+    "Simulation": ["Simulator"],
+    "Host": [
+        "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
+        "CConsoleFiles", "AdminAPI",
+    ],
+    "ClientSide": ["KafkaClient", "Bench", "Browsing"],
+    "Program": ["NodeConfig", "ClusterTools", "WebConsole", "NodeServer", "martlet"],
+    "Tools": ["SchemaModel"],
+]
+for (layer, modules) in layers {
+    for target in package.targets {
+        if modules.contains(target.name) { target.path = "Sources/\(layer)/\(target.name)" }
+        if modules.contains(where: { "\($0)Tests".lowercased() == target.name.lowercased() }) {
+            target.path = "Tests/\(layer)/\(target.name)"
+        }
+    }
+}
 
 // Notes on a module's design are in a README.md beside its code.
 let documented = [

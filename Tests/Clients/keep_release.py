@@ -1,6 +1,6 @@
 """Writes down what a released version stored, as small as can be, for the tests of later ones. Run by hand for a release that stores something new.
 
-usage: keep_release.py PROGRAM Tests/GatewayTests/Released/format-N.json
+usage: keep_release.py PROGRAM Tests/Broker/GatewayTests/Released/format-N.json
 
 Two data directories of one node: one ended by SIGKILL, whose journal has an entry of every kind, and the same after a graceful stop, with checkpoints.
 """

@@ -39,7 +39,7 @@ def all_records(api: Api, query: dict[str, object]) -> list[dict[str, Any]]:
 
 
 def test_the_program_has_each_file_as_it_is_in_the_sources(martlet: Node) -> None:
-    for file in (ROOT / "Sources/CConsoleFiles/web").iterdir():
+    for file in (ROOT / "Sources/Host/CConsoleFiles/web").iterdir():
         if file.suffix != ".ts":
             assert ask(martlet, f"/console/{file.name}") == (200, file.read_text())
     assert ask(martlet, "/console/none.js")[0] == 404

@@ -224,7 +224,7 @@ def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None
 
 def test_removing_leaves_the_folders_of_others(root: Path) -> None:
     files = ["bin/martlet", "share/doc/martlet/README.md", "share/doc/martlet/docs/start/install.md", "share/martlet/files"]
-    files.append("share/doc/martlet/Sources/Raft/README.md")  # Sources holds only directories
+    files.append("share/doc/martlet/Sources/Consensus/Raft/README.md")  # Sources holds only directories
     for file in files:
         (root / file).parent.mkdir(parents=True, exist_ok=True)
         (root / file).write_text("\n".join(files) + "\n")
