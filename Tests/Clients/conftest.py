@@ -21,6 +21,11 @@ from harness.pace import Pace
 from harness.store import Minio, RealStore, Seaweed, make_bucket
 
 
+def pytest_configure() -> None:
+    """A failed assertion in these checks shows its values, as one in a test does."""
+    pytest.register_assert_rewrite("harness.compaction", "harness.durability", "harness.health", "harness.majority")
+
+
 def pytest_sessionstart(session):
     """A missing program is a failure, never a skip."""
     if session.config.option.collectonly:

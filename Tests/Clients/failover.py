@@ -9,21 +9,11 @@ import tempfile
 import time
 
 from harness.cluster import Cluster
+from harness.figures import gaps
 from harness.members import Group, MemberProcess
 from harness.node import Node, binary
 from harness.standin import StandIn
 from harness.transforming import Transformation
-
-
-def gaps(members, since: float, event: str = "ack") -> list[float]:
-    """The longest time without an acknowledged commit of each member, from `since` on."""
-    found = []
-    for member in members:
-        times = [e["t"] for e in member.all(event)]
-        first = max([t for t in times if t < since], default=since)
-        later = [first] + [t for t in times if t >= since]
-        found.append(max(b - a for a, b in zip(later, later[1:])))
-    return found
 
 
 def floor(library: str, kills: int, how: str) -> list[float]:

@@ -12,9 +12,10 @@ import statistics
 import tempfile
 import time
 
+from harness.archive import figure, wait_until_archived
 from harness.node import Node
 from harness.store import VARIABLES, Minio, RealStore, Seaweed, make_bucket
-from test_archive import figure, until, wait_until_archived
+from harness.waiting import until
 
 RECORDS = "3000000"
 ROUNDS = 3
@@ -70,7 +71,7 @@ def there_and_back(node: Node, store: RealStore, partitions: int) -> None:
     costs = ", ".join(f"{who} {used[who] * 1000 / megabytes:.1f}" for who in used)
     print(f"archiving {partitions} partitions: {megabytes / seconds:.0f} MB/s; CPU ms/MB: {costs}")
     node.martlet("topics", "alter", topic, "--config", "local.retention.bytes=1000000")
-    until(lambda: figure(node, "martlet_topic_bytes", topic) < 6e6 * partitions, "it stays on the node", timeout=60)
+    until("the local segments are deleted", lambda: figure(node, "martlet_topic_bytes", topic) < 6e6 * partitions, timeout=60, pause=0.2)
     print(f"reading it: {json.loads(node.martlet('bench', 'consume', '--topic', topic))['megabytesPerSecond']:.0f} MB/s")
 
 

@@ -14,8 +14,8 @@ from playwright.sync_api import Browser, Page
 
 from harness.admin import ask
 from harness.console import Api, address, chromium, until
+from harness.figures import report
 from harness.node import Node
-from measure_tls import tell
 
 WATCH = """
 new MutationObserver(() => document.querySelector(".card") && (window.drawn ??= performance.now())).observe(document, { childList: true, subtree: true });
@@ -45,13 +45,13 @@ def load(page: Page, node: Node, view: str) -> None:
     api, began = Api(node), time.monotonic()
     assert all(ask(node, path)[0] == 200 for path, _ in files)
     size = len(api.call(view)) + sum(size for _, size in files)
-    tell(f"loading {view}", kB=size / 1000, node_ms=1000 * (time.monotonic() - began), median_ms=statistics.median(times), most_ms=max(times))
+    report(f"loading {view}", kB=size / 1000, node_ms=1000 * (time.monotonic() - began), median_ms=statistics.median(times), most_ms=max(times))
 
 
 def cost(what: str, node: Node, page: Page, seconds: float) -> None:
     before, began = cpu(node), time.monotonic()
     page.wait_for_timeout(seconds * 1000)
-    tell(what, percent_of_a_core=100 * (cpu(node) - before) / (time.monotonic() - began))
+    report(what, percent_of_a_core=100 * (cpu(node) - before) / (time.monotonic() - began))
 
 
 def measure(node: Node, browser: Browser, seconds: float) -> None:
@@ -62,13 +62,13 @@ def measure(node: Node, browser: Browser, seconds: float) -> None:
     cost("before anybody looks", node, page, seconds)
     api, began = Api(node), time.monotonic()
     api.get("cluster")
-    tell("the first request for the first page", ms=1000 * (time.monotonic() - began))
+    report("the first request for the first page", ms=1000 * (time.monotonic() - began))
     began = time.monotonic()
     group = api.get("groups")["groups"][0]["name"]
-    tell("counting all groups", ms=1000 * (time.monotonic() - began))
+    report("counting all groups", ms=1000 * (time.monotonic() - began))
     began = time.monotonic()
     api.get("activity")
-    tell("sampling all partitions", ms=1000 * (time.monotonic() - began))
+    report("sampling all partitions", ms=1000 * (time.monotonic() - began))
     for view in ("cluster", "groups"):
         load(page, node, view)
     for view, query in (("cluster", {}), ("groups", {}), ("group", {"name": group})):

@@ -17,10 +17,10 @@ import tempfile
 import time
 from collections.abc import Iterator
 
+from harness.figures import cpu
 from harness.node import Node
 from harness.waiting import until
 from harness.wire import Wire, string
-from measure_tls import cpu
 
 TOPIC = "orders.payments.accepted-v2"
 FIRST_OFFSET = 1_000_000_000

@@ -9,17 +9,18 @@ import pathlib
 import tempfile
 import time
 
+from harness.archive import figure
 from harness.node import Node
 from harness.queue import SeaweedQueue
-from test_archive import figure, until
+from harness.waiting import until
 
 
 def records_per_second(node: Node, topic: str, partitions: int, records: int) -> float:
     node.martlet("bench", "produce", "--topic", topic, "--partitions", str(partitions), "--records", str(records))
     began = time.monotonic()
     node.martlet("topics", "alter", topic, "--config", f"seaweedmq.topic=kafka/{topic}")
-    until(lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) > 0, "nothing is to be published")
-    until(lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) == 0, "it is not published", timeout=300)
+    until("records wait to be published", lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) > 0, pause=0.2)
+    until("it is published", lambda: figure(node, "martlet_seaweedmq_waiting_records", topic) == 0, timeout=300, pause=0.2)
     return records / (time.monotonic() - began)
 
 

@@ -24,9 +24,9 @@ from harness.admin import ask
 from harness.batches import batch
 from harness.cluster import Cluster
 from harness.console import Api
+from harness.figures import cpu, report
 from harness.node import Node
 from harness.wire import Reader, Wire, blob, string
-from measure_tls import cpu, tell
 
 STEPS = ["rest", "pages", "kill", "stop"]
 PATIENCE = 900
@@ -73,7 +73,7 @@ def timed(what: str, cluster: Cluster) -> Iterator[dict[str, float]]:
     began = time.monotonic()
     yield figures
     seconds = time.monotonic() - began
-    tell(what, seconds=seconds, cpu_seconds=max(cpu(node) - before.get(node.pid, 0) for node in cluster.nodes if node.alive), **figures)
+    report(what, seconds=seconds, cpu_seconds=max(cpu(node) - before.get(node.pid, 0) for node in cluster.nodes if node.alive), **figures)
 
 
 def produce(cluster: Cluster, topic: str, count: int) -> None:
@@ -115,7 +115,7 @@ def rest(what: str, cluster: Cluster, seconds: float) -> None:
     share = max(100 * (cpu(node) - used) / seconds for node, used in zip(nodes, before, strict=True))
     with stalls(nodes[0], pause=0.05) as figures:
         time.sleep(seconds)
-    tell(
+    report(
         what,
         percent_of_a_core=share,
         megabytes=max(node.resident_bytes() for node in nodes) / 1e6,
@@ -178,7 +178,7 @@ def pages(cluster: Cluster) -> None:
             began = time.monotonic()
             size = len(request())
             seconds = time.monotonic() - began
-        tell(what, seconds=seconds, kB=size / 1000, **figures)
+        report(what, seconds=seconds, kB=size / 1000, **figures)
 
 
 def restart(cluster: Cluster, node: Node, after: str) -> None:

@@ -3,7 +3,6 @@
 Figures are the node's CPU time (user and system) and its anonymous memory, so that other work on the machine changes little. One JSON line each.
 """
 
-import json
 import pathlib
 import shutil
 import socket
@@ -16,18 +15,10 @@ import time
 
 from adapters.confluent import Confluent
 from harness.certificates import Certificates
+from harness.figures import cpu, report
 from harness.node import Node, binary
 from harness.secure import librdkafka
 from harness.wire import Wire
-
-
-def cpu(node: Node) -> float:
-    """Seconds of processor time that the node's threads have used."""
-    return sum(int(x.read_text().split()[0]) for x in pathlib.Path(f"/proc/{node.pid}/task").glob("*/schedstat")) / 1e9
-
-
-def tell(what: str, **figures: float) -> None:
-    print(json.dumps({"measured": what, **{k: round(v, 4) for k, v in figures.items()}}), flush=True)
 
 
 def fetch(node: Node, certificates: Certificates) -> None:
@@ -55,7 +46,7 @@ def fetch(node: Node, certificates: Certificates) -> None:
             subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
             runs.append((cpu(node) - before) / (count * size / 1e9))
         costs[name] = min(runs)
-    tell("fetch of 1 GB, CPU seconds", **costs, added=costs["tls"] - costs["plaintext"], resident_mb=node.resident_bytes() / 1e6)
+    report("fetch of 1 GB, CPU seconds", **costs, added=costs["tls"] - costs["plaintext"], resident_mb=node.resident_bytes() / 1e6)
 
 
 class Pipeline:
@@ -111,7 +102,7 @@ def requests(node: Node, certificates: Certificates) -> None:
             runs.append((cpu(node) - before) / (rounds * depth) * 1e6)
         pipeline.socket.close()
         costs[name] = min(runs)
-    tell("small pipelined request, CPU microseconds", **costs, added=costs["tls"] - costs["plaintext"])
+    report("small pipelined request, CPU microseconds", **costs, added=costs["tls"] - costs["plaintext"])
 
 
 def handshake(node: Node, certificates: Certificates) -> None:
@@ -128,7 +119,7 @@ def handshake(node: Node, certificates: Certificates) -> None:
             with Wire("localhost", port, security=context) as wire:
                 wire.call(18, 0, b"")
         costs[name] = (cpu(node) - before) / count * 1000
-    tell("new connection, CPU milliseconds", **costs, added=costs["tls"] - costs["plaintext"])
+    report("new connection, CPU milliseconds", **costs, added=costs["tls"] - costs["plaintext"])
 
 
 def idle(node: Node, certificates: Certificates) -> None:
@@ -140,7 +131,7 @@ def idle(node: Node, certificates: Certificates) -> None:
         wires.append(Wire("localhost", node.tls_port, security=context))
         wires[-1].call(18, 0, b"")
     time.sleep(2)
-    tell("5,000 idle TLS connections, MB", added=(node.resident_bytes() - before) / 1e6)
+    report("5,000 idle TLS connections, MB", added=(node.resident_bytes() - before) / 1e6)
     for wire in wires:
         wire.close()
 
@@ -170,7 +161,7 @@ def reload(node: Node, certificates: Certificates) -> None:
     stopping.set()
     for thread in threads:
         thread.join()
-    tell("reload under 1,000 connections", changes=node.log.read_text().count(" reloaded: "), dropped=len(dropped), calls=calls[0])
+    report("reload under 1,000 connections", changes=node.log.read_text().count(" reloaded: "), dropped=len(dropped), calls=calls[0])
 
 
 def flood(node: Node, certificates: Certificates) -> None:
@@ -209,7 +200,7 @@ def flood(node: Node, certificates: Certificates) -> None:
     stopping.set()
     for thread in threads:
         thread.join()
-    tell("request during a flood of handshakes, ms", **percentiles(alone, "alone"), **percentiles(flooded, "flooded"))
+    report("request during a flood of handshakes, ms", **percentiles(alone, "alone"), **percentiles(flooded, "flooded"))
 
 
 if __name__ == "__main__":

@@ -8,11 +8,11 @@ import pytest
 from confluent_kafka import Producer
 
 from adapters import Confluent, Java
+from harness.archive import QUICK, archiving_cluster, wait_until_archived
 from harness.cluster import Cluster
 from harness.node import binary
 from harness.store import VARIABLES
 from harness.waiting import DEADLINE, until
-from test_archive import QUICK, archiving_cluster, wait_until_archived
 
 pytestmark = pytest.mark.computes(seconds=30)
 

@@ -19,31 +19,15 @@ from kafka.errors import TopicAuthorizationFailedError
 from adapters.base import ClientError
 from adapters.confluent import Confluent
 from adapters.java import Java
+from harness.acls import ALICE, CONFIG, MALLORY, acls, add_users
 from harness.cluster import Cluster
-from harness.logins import CLIENTS, SCRAM_256, SCRAM_512, Login, confluent
+from harness.logins import CLIENTS, confluent
 from harness.node import Node
 from harness.records import Record, fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
-
-CONFIG = {
-    "sasl.enabled.mechanisms": f"{SCRAM_256},{SCRAM_512}",
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    # Who comes without a login, which only tests on the machine itself can.
-    "super.users": "User:root;User:ANONYMOUS",
-}
-ALICE, MALLORY = Login(SCRAM_256, "alice", "secret"), Login(SCRAM_256, "mallory", "secret")
-
-
-def acls(node: Node, *words: str, status: int = 0) -> str:
-    return node.martlet("acls", *words, status=status)
-
-
-def add_users(node: Node) -> None:
-    for login in (ALICE, MALLORY):
-        node.martlet("users", "set", login.user, password=f"{login.password}\n")
 
 
 @pytest.fixture(scope="module")

@@ -5,69 +5,19 @@ import json
 import re
 import shutil
 import time
-import urllib.request
-from collections.abc import Callable
 
 import pytest
 
 from adapters import AioKafka, Confluent, Java, KafkaPython, offsets
+from harness.archive import ARCHIVED, QUICK, archiving_cluster, wait_until_archived
 from harness.cluster import Cluster
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, payload
 from harness.node import Node
 from harness.records import Record
 from harness.store import VARIABLES, read_object
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=110)
-
-QUICK = {
-    "archive": "s3://records/test",
-    "limits.archive.object-bytes-max": "100000",
-    "limits.archive.delay-max-ms": "300",
-    "limits.archive.keep-inherited-ms": "1",
-    "limits.archive.keep-replaced-ms": "1",
-    "log.retention.check.interval.ms": "300",
-}
-ARCHIVED = {"remote.storage.enable": "true", "local.retention.bytes": "100000", "segment.bytes": "1048576"}
-
-
-def archiving_node(new_node: Callable[..., Node], endpoint: str, config: dict[str, str]) -> Node:
-    node = new_node({**config, "archive.endpoint": endpoint}, start=False)
-    node.environment = VARIABLES
-    node.start()
-    return node
-
-
-def archiving_cluster(new_cluster: Callable[..., Cluster], endpoint: str, config: dict[str, str]) -> Cluster:
-    cluster = new_cluster(config={**config, "archive.endpoint": endpoint}, start=False)
-    for node in cluster.nodes:
-        node.environment = VARIABLES
-    cluster.start()
-    return cluster
-
-
-def figure(node: Node, name: str, topic: str) -> int:
-    """One of /metrics; 0 if it is not there."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=DEADLINE) as answer:
-        lines = answer.read().decode().splitlines()
-    return sum(int(float(line.split()[-1])) for line in lines if line.startswith(f'{name}{{topic="{topic}"'))
-
-
-def wait_until_archived(nodes: list[Node], topic: str, timeout: float = DEADLINE) -> None:
-    end = time.monotonic() + timeout
-    while True:
-        waiting = sum(figure(node, "martlet_archive_waiting_bytes", topic) for node in nodes)
-        if waiting == 0 and sum(figure(node, "martlet_archive_bytes", topic) for node in nodes) > 0:
-            return
-        assert time.monotonic() < end, f"{waiting} bytes of {topic} are still not archived"
-        time.sleep(0.2)
-
-
-def until(is_so: Callable[[], bool], problem: str, timeout: float = DEADLINE) -> None:
-    end = time.monotonic() + timeout
-    while not is_so():
-        assert time.monotonic() < end, problem
-        time.sleep(0.2)
 
 
 def segment_bytes(node: Node) -> int:
@@ -126,13 +76,14 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     for group, name in (("readers", "groups/readers.json"), ("höhere/Gruppe", "groups/h~C3~B6here~2FGruppe.json")):
         exported = re.sub(r'"cluster":"[^"]+",', "", committed[group])
         until(
+            f"{name} has what {group} has committed",
             lambda: re.sub(r',"topicId":"[^"]+"', "", read_object(seaweed.endpoint, "records", f"test/{name}") or "") == exported,
-            f"{name} has not what {group} has committed",
+            pause=0.2,
         )
     for load in loads:
         wait_until_archived(cluster.nodes, load.topic)
     for node in cluster.nodes:
-        until(lambda: segment_bytes(node) < 5 << 20, f"{node.address} keeps records that are archived")
+        until(f"{node.address} deletes archived records", lambda: segment_bytes(node) < 5 << 20, pause=0.2)
     check(cluster)
     assert not any("If-None-Match" in node.log.read_text() for node in cluster.nodes), "SeaweedFS knows it"
     cluster.nodes[0].martlet("archive", "flush")

@@ -7,13 +7,13 @@ import pytest
 
 from adapters import AioKafka, Confluent, Java, KafkaPython
 from harness import store as s3
+from harness.archive import QUICK, archive, archiving_cluster, archiving_node, listed, wait_until_archived
 from harness.cluster import Cluster
+from harness.compaction import COMPACTED, State, write_while_each_node_dies
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.records import Record
-from test_archive import QUICK, archiving_cluster, archiving_node, until, wait_until_archived
-from test_archive_faults import archive, listed
-from test_compaction import COMPACTED, State, write_while_each_node_dies
+from harness.waiting import until
 
 pytestmark = pytest.mark.computes(seconds=50)
 
@@ -29,8 +29,8 @@ def test_state_outlives_the_nodes_and_the_cluster_and_does_not_grow(new_cluster:
     def check(cluster: Cluster) -> None:
         wait_until_archived(cluster.nodes, "states")
         # Each partition has 300 keys with 1 kB.
-        until(lambda: stored_bytes(seaweed.endpoint) < 700_000, "the archive is not compacted")
-        until(lambda: listed(cluster.nodes[0], "states", "earliest-local", 2) == [s.written for s in states], "records stay on the nodes")
+        until("the archive is compacted", lambda: stored_bytes(seaweed.endpoint) < 700_000, pause=0.2)
+        until("the local segments are deleted", lambda: listed(cluster.nodes[0], "states", "earliest-local", 2) == [s.written for s in states], pause=0.2)
         for state in states:
             for kind in (Confluent, Java):
                 assert state.check(kind(cluster.address)) <= 300
@@ -66,7 +66,7 @@ def test_every_client_reads_past_objects_whose_last_records_are_gone(store: Faul
     for key in keys:
         client.produce("state", 0, [Record(bytes(1200), key)])
     node.martlet("topics", "alter", "state", *(f"--config={name}={value}" for name, value in ARCHIVED.items()))
-    until(lambda: [r.offset for r in client.replay("state", 0)] == [0, 2, 4, 5], "the archive is not compacted")
+    until("the archive is compacted", lambda: [r.offset for r in client.replay("state", 0)] == [0, 2, 4, 5], pause=0.2)
     for kind in (Confluent, Java, KafkaPython, AioKafka):
         # At offset 1 there is a batch without records, the last of its object.
         assert [(r.offset, r.key) for r in kind(node.address).consume("state", 0, 1, 3)] == [(2, b"b"), (4, b"c"), (5, b"busy")], kind
@@ -81,11 +81,11 @@ def test_a_topic_that_was_compacted_before_enters_the_archive_and_leaves_it(stor
     state = State(client, "state", 0)
     for _ in range(6):
         state.write()
-    until(lambda: client.replay("state", 0)[0].offset >= 600, "it is not compacted")
+    until("it is compacted", lambda: client.replay("state", 0)[0].offset >= 600, pause=0.2)
     node.martlet("topics", "alter", "state", "--config=remote.storage.enable=true", f"--config=cleanup.policy={policy}")
-    until(lambda: listed(node, "state", "latest-tiered") == [state.written - 1], "it is not archived")
+    until("it is archived", lambda: listed(node, "state", "latest-tiered") == [state.written - 1], pause=0.2)
     node.martlet("topics", "alter", "state", "--config=remote.storage.enable=false", "--config=remote.log.delete.on.disable=true")
-    until(lambda: stored_bytes(store.endpoint) == 0, "its objects stay")
+    until("its objects are deleted", lambda: stored_bytes(store.endpoint) == 0, pause=0.2)
     state.check(client)
 
 

@@ -1,8 +1,6 @@
 """A store that fails holds up nobody and loses nothing, and operators are told."""
 
 import json
-import os
-import subprocess
 from collections.abc import Callable
 
 import pytest
@@ -10,12 +8,12 @@ from confluent_kafka import Consumer, TopicPartition
 
 from adapters import Confluent, Java
 from harness import store as s3
+from harness.archive import ARCHIVED, QUICK, archive, archiving_node, listed, wait_until_archived
 from harness.console import Api
 from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
-from harness.node import Node, binary
+from harness.node import Node
 from harness.records import Record
-from harness.waiting import DEADLINE
-from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=200)
 
@@ -27,17 +25,6 @@ def start(store: FaultyStore, new_node: Callable[..., Node]) -> Start:
     return lambda: archiving_node(new_node, store.endpoint, QUICK)
 
 
-def archive(store: FaultyStore, *words: str, status: int = 0) -> str:
-    command = [binary(), "archive", *words, "--archive", QUICK["archive"], "--archive-endpoint", store.endpoint]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
-    assert done.returncode == status, done.stdout + done.stderr
-    return done.stdout + done.stderr
-
-
-def listed(node: Node, topic: str, which: str, partitions: int = 1) -> list[int]:
-    return list(Java(node.address).call("list-offsets", topic=topic, partitions=list(range(partitions)), which=which).values())
-
-
 def fill(node: Node, topic: str, partitions: int = 1) -> list[bytes]:
     """Makes a topic with the same three records in each partition, and waits until the first stands in the archive alone."""
     client = Confluent(node.address)
@@ -46,7 +33,7 @@ def fill(node: Node, topic: str, partitions: int = 1) -> list[bytes]:
     for partition in range(partitions):
         client.produce(topic, partition, [Record(value) for value in values])
     wait_until_archived([node], topic)
-    until(lambda: min(listed(node, topic, "earliest-local", partitions)) > 0, "archived records stay on the node")
+    until("the local segments are deleted", lambda: min(listed(node, topic, "earliest-local", partitions)) > 0, pause=0.2)
     return values
 
 
@@ -123,14 +110,14 @@ def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, sta
     values = fill(node, "t")
     store.refusal = "StorageFull"
     Confluent(node.address).produce("t", 0, [Record(value) for value in values])
-    until(lambda: "failing" in node.martlet("archive", "status", status=None), "the failure is not told")
+    until("the failure is reported", lambda: "failing" in node.martlet("archive", "status", status=None), pause=0.2)
     for command, status in ((["archive", "status"], 1), (["cluster", "status"], 0), (["doctor"], None)):
         said = node.martlet(*command, status=status)
         assert "507, StorageFull" in said and "produce requests will be rejected after" in said and "all is well" not in said, said
     assert [r.value for r in Java(node.address).consume("t", 0, 3, 3)] == values, "what is not archived stays"
     store.refusal = None
     wait_until_archived([node], "t")
-    until(lambda: "all is well" in node.martlet("cluster", "status"), "a failure is told that is over")
+    until("the failure is no longer reported", lambda: "all is well" in node.martlet("cluster", "status"), pause=0.2)
     (line,) = json.loads(node.martlet("archive", "status", "--output", "json"))
     assert line["topic"] == "t" and line["bytes"] > 2_000_000 and "trouble" not in line
 
@@ -169,7 +156,7 @@ def test_records_leave_the_archive_only_when_that_is_asked_for(store: FaultyStor
     leave = ["topics", "alter", "leaving", "--config", "remote.storage.enable=false"]
     assert "It is invalid to disable remote storage without deleting remote data" in node.martlet(*leave, status=None)
     node.martlet(*leave, "--config", "remote.log.delete.on.disable=true")
-    until(lambda: client.watermarks("leaving", 0)[0] > 0, "records that only the archive has are still there")
+    until("records that only the archive has are dropped", lambda: client.watermarks("leaving", 0)[0] > 0, pause=0.2)
     assert [r.value for r in client.consume("leaving", 0, 2, 1)] == values[2:]
     client.delete_topic("leaving")
-    until(lambda: "leaving" not in archive(store, "list"), "objects of the deleted topic are left")
+    until("the deleted topic's objects are gone", lambda: "leaving" not in archive(store, "list"), pause=0.2)

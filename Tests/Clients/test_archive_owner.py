@@ -1,6 +1,5 @@
 """Only the cluster that owns an archive changes it, and nothing waits longer for it than it must."""
 
-import json
 import shutil
 import threading
 import time
@@ -10,12 +9,14 @@ import pytest
 
 from adapters import Confluent
 from harness import store as s3
+from harness.archive import QUICK, archiving_cluster, archiving_node, figure
 from harness.cluster import Cluster, is_well
 from harness.faulty_store import FaultyStore
+from harness.health import problems
 from harness.node import Node
 from harness.records import Record
-from test_archive import QUICK, archiving_cluster, archiving_node, figure, until
-from test_restore import commit, committed
+from harness.restore import commit, committed
+from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps(seconds=150)
 
@@ -37,11 +38,6 @@ def archived_end(endpoint: str, topic: str, partition: int = 0) -> int:
 
 def produce(node: Node, topic: str, count: int, partition: int = 0, size: int = 1) -> None:
     Confluent(node.address).produce(topic, partition, [Record(b"x" * size)] * count)
-
-
-def problems(node: Node) -> set[tuple[str, int | None]]:
-    verdict = json.loads(node.martlet("cluster", "status", "--output", "json", status=None))
-    return {(problem["kind"], problem.get("node")) for problem in verdict["problems"]}
 
 
 def restore(node: Node, endpoint: str, *words: str, status: int = 0) -> str:
@@ -69,7 +65,7 @@ def test_an_old_cluster_that_comes_back_leaves_the_archive_to_the_new_one(real_s
 
     old.start()
     produce(old, "orders", 50)
-    until(lambda: ("archive_not_owned", 1) in problems(old), "the old cluster does not report that it has lost the archive")
+    until("the old cluster reports that it has lost the archive", lambda: ("archive_not_owned", 1) in problems(old), pause=0.2)
     assert old.says("the archive belongs to cluster")
     assert "belongs to cluster" in old.martlet("archive", "flush", "--wait", "1", status=1)
     Confluent(old.address).delete_topic("orders")
@@ -79,7 +75,7 @@ def test_an_old_cluster_that_comes_back_leaves_the_archive_to_the_new_one(real_s
 
     new.start()
     Confluent(new.address).delete_topic("orders")
-    until(lambda: not objects(endpoint, "test/topics/") and not objects(endpoint, "test/manifest/topics/"), "the owner's objects are left")
+    until("the owner's objects are deleted", lambda: not objects(endpoint, "test/topics/") and not objects(endpoint, "test/manifest/topics/"), pause=0.2)
 
 
 def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.RealStore, new_node: Callable[..., Node]) -> None:
@@ -103,15 +99,15 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     backup.rename(data)
     node.start()
     produce(node, "orders", 10)
-    until(lambda: problems(node) == {("archive_ahead", 1)}, "the backup does not report that the archive is ahead")
-    until(lambda: "failing" in node.martlet("archive", "status", status=1), "the status shows nothing")
+    until("the backup reports that the archive is ahead", lambda: problems(node) == {("archive_ahead", 1)}, pause=0.2)
+    until("the status shows the failure", lambda: "failing" in node.martlet("archive", "status", status=1), pause=0.2)
     assert node.martlet("archive", "status", status=1).count("martlet archive reclaim") == 1
     assert "ahead of this cluster" in node.martlet("archive", "flush", "--wait", "1", status=1)
     assert "a restore cannot add the newer records" in restore(node, endpoint, status=1)
     assert objects(endpoint) == before
 
     node.martlet("archive", "reclaim", "--take-over", "--config", str(node.config), **s3.VARIABLES)
-    until(lambda: not problems(node), "the cluster does not take over")
+    until("the cluster takes over", lambda: not problems(node), pause=0.2)
     node.martlet("archive", "flush")
     node.martlet("archive", "status")
     # Both histories can be restored.
@@ -144,14 +140,14 @@ def test_a_partition_that_restarts_empty_leaves_its_archived_records_alone(store
     store.observer = lambda method, path: released.wait() if "/manifest/topics/" in path else None
     try:
         node.start()
-        until(is_recovered, "the partition is not recovered")
+        until("the partition is recovered", is_recovered, pause=0.2)
         produce(node, "t", 5)
         # A leader takes its log's end before it reads the manifest.
         node.kill()
         node.start()
     finally:
         released.set()
-    until(lambda: ("archive_ahead", 1) in problems(node), "the cluster does not report that the archive is ahead")
+    until("the cluster reports that the archive is ahead", lambda: ("archive_ahead", 1) in problems(node), pause=0.2)
     assert objects(store.endpoint, "test/manifest/topics/") == before
 
 
@@ -188,7 +184,7 @@ def test_a_node_with_another_prefix_is_reported(store: FaultyStore, new_cluster:
     stray.stop()
     stray.arguments += ["--set", f"archive={QUICK['archive']}-typo"]
     stray.start()
-    until(lambda: ("archive_misplaced", 3) in problems(first), "the node with the other prefix is not reported")
+    until("the node with the other prefix is reported", lambda: ("archive_misplaced", 3) in problems(first), pause=0.2)
     assert not objects(store.endpoint, "test-typo/")
 
 
@@ -212,7 +208,7 @@ def test_a_flush_and_a_stop_upload_what_waits(store: FaultyStore, new_node: Call
     # A new topic causes a recovery point, which would upload the records.
     node.martlet("archive", "flush")
     produce(node, "t", 3)
-    until(lambda: figure(node, "martlet_archive_oldest_waiting_seconds", "t") >= 2, "the age of the waiting records is not reported")
+    until("the age of the waiting records is reported", lambda: figure(node, "martlet_archive_oldest_waiting_seconds", "t") >= 2, pause=0.2)
     assert archived_end(store.endpoint, "t") == 0
     node.martlet("archive", "flush")
     assert archived_end(store.endpoint, "t") == 3 and figure(node, "martlet_archive_oldest_waiting_seconds", "t") == 0
@@ -256,7 +252,7 @@ def test_one_partition_uploads_as_many_objects_at_a_time_as_allowed(store: Fault
     store.observer = hold
     try:
         produce(node, "t", 12, size=600_000)
-        until(lambda: len(set(held)) >= 8, "fewer than eight uploads run at a time")
+        until("eight uploads run at a time", lambda: len(set(held)) >= 8, pause=0.2)
         assert len(set(held)) == 8
     finally:
         released.set()

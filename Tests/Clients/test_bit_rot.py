@@ -11,10 +11,11 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters import ClientError, Confluent, Java
 from harness.admin import Metrics
+from harness.archive import ARCHIVED, QUICK, archiving_node, wait_until_archived
 from harness.cluster import Cluster, is_well
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from test_archive import ARCHIVED, QUICK, archiving_node, until, wait_until_archived
+from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps(seconds=40)
 
@@ -64,12 +65,12 @@ def test_consumers_do_not_notice_a_damaged_leader(new_cluster: Callable[..., Clu
     cluster = new_cluster(config={**FROM_DISK, "limits.scrub.interval-ms": 20_000})
     fill(cluster, SEGMENTS)
     leader = cluster.leader("orders", 0)
-    until(lambda: len(segments(leader)) > 3, "the leader has not stored all records")
+    until("the leader has stored all records", lambda: len(segments(leader)) > 3, pause=0.2)
     rot(segments(leader)[1])
     # With one node down, a single healthy copy is left.
     next(node for node in cluster.nodes if node is not leader).kill()
     assert values(client(cluster.address)) == VALUES
-    until(lambda: is_repaired(leader), "the segment is not repaired")
+    until("the segment is repaired", lambda: is_repaired(leader), pause=0.2)
     assert leader.says("cannot be read on this node")
 
 
@@ -77,7 +78,7 @@ def test_a_leader_whose_intact_batches_differ_from_the_majority_is_repaired(new_
     cluster = new_cluster(config={**FROM_DISK, "limits.scrub.interval-ms": 1000, "limits.scrub.bytes-per-second": 100 << 20})
     fill(cluster, SEGMENTS)
     leader = cluster.leader("orders", 0)
-    until(lambda: len(segments(leader)) > 3, "the leader has not stored all records")
+    until("the leader has stored all records", lambda: len(segments(leader)) > 3, pause=0.2)
     for segment in segments(leader)[1:3]:
         stored = segment.read_bytes()
         checked = stored[21 : 12 + int.from_bytes(stored[8:12], "big")].replace(b"xxxxxxx", b"xxxyxxx", 1)
@@ -85,7 +86,7 @@ def test_a_leader_whose_intact_batches_differ_from_the_majority_is_repaired(new_
             file.seek(17)
             file.write(crc32c.crc32c(checked).to_bytes(4, "big") + checked)
     assert leader.says("has other records at offset")
-    until(lambda: is_repaired(leader), "the segments are not repaired")
+    until("the segments are repaired", lambda: is_repaired(leader), pause=0.2)
     cluster.wait_whole()
     assert values(Java(cluster.address)) == values(Confluent(cluster.address)) == VALUES
 
@@ -95,15 +96,15 @@ def test_the_scrubber_repairs_a_follower_and_a_node_starts_without_its_partition
     fill(cluster, SEGMENTS)
     leader = cluster.leader("orders", 0)
     first, second = (node for node in cluster.nodes if node is not leader)
-    until(lambda: len(segments(first)) > 3 and len(segments(second)) > 3, "the followers have not stored all records")
+    until("the followers have stored all records", lambda: len(segments(first)) > 3 and len(segments(second)) > 3, pause=0.2)
     rot(segments(first)[2])
-    until(lambda: is_repaired(first), "the scrubber has not found the damage")
+    until("the scrubber has found the damage", lambda: is_repaired(first), pause=0.2)
 
     second.stop()
     shutil.rmtree(segments(second)[0].parent)
     second.start()
     assert second.says("replaced the manifest", 60)
-    until(lambda: is_repaired(second) and is_well(second), "the replica is not rebuilt")
+    until("the replica is rebuilt", lambda: is_repaired(second) and is_well(second), pause=0.2)
     stored = b"".join(file.read_bytes() for file in segments(second))
     assert stored.count(b"x" * 1000) == len(VALUES)
 
@@ -117,14 +118,14 @@ def test_a_single_node_repairs_from_tiered_storage(new_node: Callable[..., Node]
     segments(node)[2].unlink()
     node.start()
     assert values(Confluent(node.address)) == VALUES
-    until(lambda: is_repaired(node) and is_well(node), "the segments are not repaired")
+    until("the segments are repaired", lambda: is_repaired(node) and is_well(node), pause=0.2)
 
 
 def test_a_damaged_copy_of_archived_records_is_downloaded_again(new_node: Callable[..., Node], store: FaultyStore) -> None:
     node = archiving_node(new_node, store.endpoint, {**QUICK, **FROM_DISK})
     fill(node, ARCHIVED)
     wait_until_archived([node], "orders")
-    until(lambda: len(segments(node)) < 3, "the local segments are not deleted")
+    until("the local segments are deleted", lambda: len(segments(node)) < 3, pause=0.2)
     assert Confluent(node.address).consume("orders", 0, 0, 1, timeout=60)[0].value == VALUES[0]
     with next((node.directory / "data/cold").glob("*-0-*")).open("r+b") as copy:
         copy.seek(500)

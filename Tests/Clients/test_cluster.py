@@ -7,51 +7,14 @@ import time
 import pytest
 
 from harness.certificates import Certificates
-from harness.cluster import Cluster
-from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, Load, SaramaLoad
+from harness.durability import create_topic, finish, start_loads, verify, wait_for_progress
+from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad, SaramaLoad
 from harness.members import Group
 from harness.node import Node, binary, free_ports
 from harness.waiting import DEADLINE
 from harness.wire import Wire
-from test_kill import verify, wait_for_progress
 
 pytestmark = pytest.mark.computes(seconds=100)
-
-
-def topic(cluster: Cluster, name: str, partitions: int) -> None:
-    """Made through every node, of which one is the controller."""
-    for node in cluster.nodes:
-        with Wire(node.host, node.port) as wire:
-            assert wire.create_topic(f"{name}-by-{node.port}", 1, replicas=3) == 0
-    with Wire(cluster.host, cluster.port) as wire:
-        assert wire.create_topic(name, partitions, replicas=3) == 0
-
-
-def start_loads(cluster: Cluster, kinds: list[type[Load]], partitions: int = 3, over_tls: bool = False, rate: int = 200) -> list[Load]:
-    """`rate` is each producer's records a second. Higher ones keep two cores busy, which prolongs every test that runs beside this one."""
-    loads = []
-    door = (cluster.mutual_address, cluster.certificates) if over_tls else (cluster.address, None)
-    for kind in kinds:
-        topic(cluster, kind.__name__, partitions)
-        load = kind(kind.__name__, door[0], kind.__name__, partitions, door[1])
-        load.rate = rate
-        loads.append(load.start())
-    wait_for_progress(loads)
-    return loads
-
-
-def finish(cluster: Cluster, loads: list[Load]) -> None:
-    """Every record that was sent is there, where its producer was told, and once."""
-    for load in loads:
-        load.stopping.set()
-    for load in loads:
-        load.finish(DEADLINE)
-        assert not load.errors, load.errors[:5]
-        assert len(load.acknowledged) == load.sent, f"{load.name}: {len(load.acknowledged)} of {load.sent} acknowledged"
-        there = verify(cluster, load, {})
-        assert set(there.values()) == set(range(load.sent))
-        if load.exactly_once:
-            assert len(there) == load.sent
 
 
 def test_every_node_dies_in_turn_and_clients_go_on(new_cluster):
@@ -195,7 +158,7 @@ def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
     """A stranger with a certificate of another CA, with another node's, with a client's, or with none at all gets no word in."""
     certificates = Certificates(tmp_path / "certificates")
     cluster = new_cluster(certificates=certificates)
-    topic(cluster, "t", 3)
+    create_topic(cluster, "t", 3)
     foreign = Certificates(tmp_path / "foreign")
     foreign.make("node", "node-4", "localhost")
     certificates.make("node", "node-5", "localhost")

@@ -12,21 +12,14 @@ from confluent_kafka import Producer
 from kafka import KafkaAdminClient, TopicPartition
 
 from harness.cluster import Cluster
+from harness.commands import run_cluster
+from harness.durability import finish, start_loads, wait_for_progress
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.node import binary
 from harness.waiting import until
 from harness.wire import Wire
-from test_cluster import finish, start_loads
-from test_kill import wait_for_progress
 
 pytestmark = pytest.mark.sleeps(seconds=80)
-
-
-def run(cluster: Cluster, *words: str, status: int = 0) -> subprocess.CompletedProcess:
-    command = [binary(), "cluster", *words, "--bootstrap", cluster.nodes[0].address]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120)
-    assert done.returncode == status, f"{words}: status {done.returncode}\n{done.stdout}\n{done.stderr}"
-    return done
 
 
 def leaders(cluster: Cluster, topic: str) -> list[int]:
@@ -37,26 +30,26 @@ def leaders(cluster: Cluster, topic: str) -> list[int]:
 def test_leaderships_go_where_they_are_sent_and_stay(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad, JavaLoad])
-    told = json.loads(run(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad", "--output", "json").stdout)
+    told = json.loads(run_cluster(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad", "--output", "json").stdout)
     assert told["node"] == 3 and told["withoutReplica"] == []
     assert leaders(cluster, "ConfluentLoad") == [3, 3, 3]
-    assert "leads 0 more partitions" in run(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad").stdout
+    assert "leads 0 more partitions" in run_cluster(cluster, "transfer", "--to", "3", "--topic", "ConfluentLoad").stdout
     # It is where they belong now: a second or two later they are still there.
     time.sleep(2.5)
     assert leaders(cluster, "ConfluentLoad") == [3, 3, 3]
-    run(cluster, "transfer", "--to", "2", "--topic", "ConfluentLoad:1")
+    run_cluster(cluster, "transfer", "--to", "2", "--topic", "ConfluentLoad:1")
     assert leaders(cluster, "ConfluentLoad") == [3, 2, 3]
-    run(cluster, "transfer", "--to", "1", "--from", "3", "--count", "1")
-    run(cluster, "transfer", "--to", "1", "--from", "3")
+    run_cluster(cluster, "transfer", "--to", "1", "--from", "3", "--count", "1")
+    run_cluster(cluster, "transfer", "--to", "1", "--from", "3")
     assert 3 not in leaders(cluster, "ConfluentLoad") + leaders(cluster, "KafkaPythonLoad")
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("single", 3, replicas=1) == 0
     elsewhere = [p["index"] for p in cluster.partitions("single") if p["replicas"] != [1]]
-    told = json.loads(run(cluster, "transfer", "--to", "1", "--topic", "single", "--output", "json").stdout)
+    told = json.loads(run_cluster(cluster, "transfer", "--to", "1", "--topic", "single", "--output", "json").stdout)
     assert told == {"node": 1, "transferred": [], "withoutReplica": [f"single-{p}" for p in elsewhere]}
-    assert "is not part of the cluster" in run(cluster, "transfer", "--to", "9", "--topic", "single", status=64).stderr
-    assert json.loads(run(cluster, "drain", "2", "--output", "json").stdout) == {"node": 2, "state": "drained"}
-    assert json.loads(run(cluster, "activate", "2", "--output", "json").stdout) == {"node": 2, "state": "active"}
+    assert "is not part of the cluster" in run_cluster(cluster, "transfer", "--to", "9", "--topic", "single", status=64).stderr
+    assert json.loads(run_cluster(cluster, "drain", "2", "--output", "json").stdout) == {"node": 2, "state": "drained"}
+    assert json.loads(run_cluster(cluster, "activate", "2", "--output", "json").stdout) == {"node": 2, "state": "active"}
     wait_for_progress(loads)
     finish(cluster, loads)
 
@@ -65,7 +58,7 @@ def test_leaderships_go_where_they_are_sent_and_stay(new_cluster):
 def test_a_new_node_is_told_how_to_start_and_gets_its_share(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad], partitions=4)
-    settings = json.loads(run(cluster, "add-node", "4", "--print", "--output", "json").stdout)
+    settings = json.loads(run_cluster(cluster, "add-node", "4", "--print", "--output", "json").stdout)
     assert settings["node"] == 4 and settings["peers"] == cluster.peers and "--node-id 4" in settings["command"]
     waiting = subprocess.Popen(
         [binary(), "cluster", "add-node", "4", "--output", "json", "--bootstrap", cluster.nodes[0].address],
@@ -83,10 +76,10 @@ def test_a_new_node_is_told_how_to_start_and_gets_its_share(new_cluster):
     # 8 partitions of theirs and 6 small ones, with three replicas each, on four nodes.
     assert moved == 14 * 3 // 4 and 3 <= count <= 8, (moved, replicas)
     # It has its share: there is nothing more to do.
-    assert json.loads(run(cluster, "add-node", "4", "--output", "json").stdout) == {"node": 4, "partitionsMoved": 0}
+    assert json.loads(run_cluster(cluster, "add-node", "4", "--output", "json").stdout) == {"node": 4, "partitionsMoved": 0}
     cluster.wait_whole()
-    status = json.loads(run(cluster, "status", "--output", "json").stdout)
-    assert [node["id"] for node in json.loads(run(cluster, "nodes", "--output", "json").stdout)] == [1, 2, 3, 4]
+    status = json.loads(run_cluster(cluster, "status", "--output", "json").stdout)
+    assert [node["id"] for node in json.loads(run_cluster(cluster, "nodes", "--output", "json").stdout)] == [1, 2, 3, 4]
     assert {node["knowsFeatureLevel"] for node in status["nodes"]} == {status["featureLevel"]}
     wait_for_progress(loads)
     finish(cluster, loads)
@@ -189,7 +182,7 @@ def test_librdkafka_keeps_its_sequence_while_leaders_hand_over(new_cluster: Call
 
     write_until(lambda: epochs.count(0) >= 5)
     with ThreadPoolExecutor() as pool:
-        moved = pool.submit(lambda: [run(cluster, "transfer", "--to", node, "--topic", "moving") for node in "12"])
+        moved = pool.submit(lambda: [run_cluster(cluster, "transfer", "--to", node, "--topic", "moving") for node in "12"])
         write_until(moved.done)
         moved.result()
     told = len(epochs)

@@ -11,11 +11,10 @@ from confluent_kafka.admin import AdminClient
 
 from harness.cluster import Cluster, is_well
 from harness.disk import SIZE_MB, produce, read_all
+from harness.durability import create_topic, finish, start_loads, wait_for_progress
 from harness.load import ConfluentLoad, KafkaPythonLoad
 from harness.node import Node, binary
 from harness.waiting import DEADLINE
-from test_cluster import finish, start_loads, topic
-from test_kill import wait_for_progress
 
 pytestmark = pytest.mark.sleeps(seconds=150)
 
@@ -112,7 +111,7 @@ def test_a_full_disk_of_one_node_stops_no_writes(new_cluster, small_disk):
     (small.directory / "data").symlink_to(small_disk)
     cluster.start()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad])
-    topic(cluster, "full", 3)
+    create_topic(cluster, "full", 3)
     partition = next(p["index"] for p in cluster.partitions("full") if p["replicas"][0] != 1)
     count = SIZE_MB * 256
     acknowledged, errors = produce(cluster, "full", count, 60, partition, idempotent=True)
@@ -132,7 +131,7 @@ def test_a_full_disk_of_one_node_stops_no_writes(new_cluster, small_disk):
 def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     """Who replaces disks waits for `martlet cluster status` before the next one: from then on any node can go."""
     cluster = new_cluster()
-    topic(cluster, "large", 1)
+    create_topic(cluster, "large", 1)
     count = 75_000  # 300 MB
     acknowledged, errors = produce(cluster, "large", count, 60, idempotent=True)
     assert len(acknowledged) == count and not errors

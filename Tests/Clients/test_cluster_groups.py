@@ -8,13 +8,12 @@ from confluent_kafka import Consumer, KafkaException, TopicPartition
 
 from adapters.confluent import Confluent
 from harness.cluster import Cluster
+from harness.durability import create_topic, finish, wait_for_progress
 from harness.load import ConfluentLoad
 from harness.members import Group
 from harness.records import Record, fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_cluster import finish, topic
-from test_kill import wait_for_progress
 
 pytestmark = pytest.mark.measures(seconds=60)
 
@@ -107,7 +106,7 @@ def test_members_with_nothing_to_commit_find_the_new_coordinator(new_cluster):
 def test_librdkafka_reads_its_new_partitions_when_the_coordinator_has_just_moved(new_cluster):
     """Its OffsetFetch goes to the former coordinator, because no heartbeat has shown the change yet."""
     cluster, group = new_cluster(config={"limits.groups.heartbeat-hold-max-ms": 1, "group.initial.rebalance.delay.ms": 0}), fresh("g")
-    topic(cluster, "t", 1)
+    create_topic(cluster, "t", 1)
     Confluent(cluster.address).produce("t", 0, [Record(b"x")], idempotent=True)
 
     def move_coordinator(consumer: Consumer, partitions: list[TopicPartition]) -> None:
@@ -126,7 +125,7 @@ def test_librdkafka_reads_its_new_partitions_when_the_coordinator_has_just_moved
 def test_librdkafka_finds_the_new_coordinator_after_its_heartbeats_have_stopped(new_cluster):
     """A static member that exceeds max.poll.interval.ms does not leave, so its connection still looks like a member's."""
     cluster, group = new_cluster(config={"group.initial.rebalance.delay.ms": 0}), fresh("g")
-    topic(cluster, "t", 1)
+    create_topic(cluster, "t", 1)
     settings = {"group.instance.id": "static", "max.poll.interval.ms": 6000, "session.timeout.ms": 6000, "heartbeat.interval.ms": 500}
     with contextlib.closing(Consumer({"bootstrap.servers": cluster.address, "group.id": group, "log_level": 0, **settings})) as consumer:
         consumer.subscribe(["t"])
@@ -148,7 +147,7 @@ def test_librdkafka_finds_the_new_coordinator_after_its_heartbeats_have_stopped(
 def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
     """Not that there is nobody: a client would come back only after its back-off, which is longer than an election."""
     cluster = new_cluster(config={"limits.groups.election-wait-max-ms": 10_000})
-    topic(cluster, "t", 3)
+    create_topic(cluster, "t", 3)
     groups = [f"g{n}" for n in range(12)]
     for victim in cluster.nodes:
         others = [node for node in cluster.nodes if node is not victim]

@@ -11,10 +11,10 @@ import pytest
 
 from adapters import Confluent
 from harness.cluster import Cluster
+from harness.commands import parsed
 from harness.connect import Worker
 from harness.postgres import Database
 from harness.waiting import DEADLINE, until
-from test_group_commands import parsed
 
 pytestmark = pytest.mark.computes(seconds=200)
 

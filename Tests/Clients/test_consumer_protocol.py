@@ -11,8 +11,10 @@ from confluent_kafka.admin import AdminClient
 from adapters.base import ClientError
 from adapters.java import Java
 from harness import released
+from harness.acls import ALICE, CONFIG, MALLORY, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
+from harness.groups import KIP_848_LIBRARIES, join
 from harness.load import ConfluentLoad
 from harness.logins import Login
 from harness.members import Group, MemberProcess
@@ -22,11 +24,9 @@ from harness.secure import java_settings, librdkafka
 from harness.transforming import Transformation
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_acls import ALICE, CONFIG, MALLORY, acls, add_users
 
 pytestmark = pytest.mark.sleeps(seconds=200)
 
-LIBRARIES = ["java", "confluent"]
 
 SESSION = 45
 """Seconds: the default session timeout. What happens sooner did not wait for it."""
@@ -34,13 +34,6 @@ SESSION = 45
 
 class SlowLoad(ConfluentLoad):
     rate = 60
-
-
-def join(group: Group, library: str, **options: object) -> MemberProcess:
-    member = group.member(library, **options)
-    member.wait("ready")
-    member.tell("join")
-    return member
 
 
 def leave(members: list[MemberProcess]) -> None:
@@ -107,7 +100,7 @@ def test_a_killed_member_is_replaced_before_its_session_ends(martlet: Node) -> N
 def test_nobody_loses_a_partition_when_the_coordinator_is_killed_or_paused(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster()
     with Group(cluster, "confluent", partitions=4, protocol="consumer", commit="batch") as group:
-        members = [join(group, library) for library in LIBRARIES]
+        members = [join(group, library) for library in KIP_848_LIBRARIES]
         group.wait_shared(members)
         load = start_load(group)
         wait_for_records(group, members)
@@ -135,7 +128,7 @@ def test_nobody_loses_a_partition_when_the_coordinator_is_killed_or_paused(new_c
         assert finish(group, load, members) == cluster.committed(group.name, group.topic, list(range(group.partitions)))
 
 
-@pytest.mark.parametrize("library", LIBRARIES)
+@pytest.mark.parametrize("library", KIP_848_LIBRARIES)
 def test_a_static_member_restarts_without_disturbing_the_others(martlet: Node, library: str) -> None:
     with Group(martlet, library, protocol="consumer") as group:
         stays, restarts = members = [join(group, library, instance=name) for name in ("stays", "restarts")]
@@ -158,7 +151,7 @@ def test_an_expression_matches_whole_names_and_topics_that_are_created_later(mar
     with Group(martlet, "java", protocol="consumer", regex=rf"{stem}-\d+") as group, Wire(martlet.host, martlet.port) as wire:
         group.topic = f"{stem}-1"
         assert wire.create_topic(f"{stem}-1-retries", 20) == 0
-        members = [join(group, library) for library in LIBRARIES]
+        members = [join(group, library) for library in KIP_848_LIBRARIES]
         until("both have joined", lambda: sum(member["epoch"] > 0 for member in members_of(group)) == 2)
         assert wire.create_topic(group.topic, group.partitions) == 0
         group.wait_shared(members)
@@ -188,13 +181,13 @@ def test_acls_apply_over_tls(new_node: Callable[..., Node], tmp_path: pathlib.Pa
     with Group(node, "java", protocol="consumer", bootstrap=f"localhost:{node.login_port}") as group, Wire(node.host, node.port) as wire:
         assert wire.create_topic(f"{group.topic}-secret", 20) == 0
         acls(node, "add", "alice", "--consumer", "--topic", group.topic, "--group", "*")
-        members = [join(group, library, regex=f"{group.topic}.*", settings=settings(library, ALICE)) for library in LIBRARIES]
+        members = [join(group, library, regex=f"{group.topic}.*", settings=settings(library, ALICE)) for library in KIP_848_LIBRARIES]
         group.wait_shared(members)
         load = start_load(group)
         wait_for_records(group, members)
         until("only the allowed topic is assigned", lambda: [member["target"] for member in members_of(group)] == [3, 3])
         finish(group, load, members)
-        for library in LIBRARIES:
+        for library in KIP_848_LIBRARIES:
             denied = join(group, library, settings=settings(library, MALLORY))
             assert "authoriz" in denied.wait("error")["what"].lower()
         assert not members_of(group)
@@ -202,7 +195,7 @@ def test_acls_apply_over_tls(new_node: Callable[..., Node], tmp_path: pathlib.Pa
 
 def test_each_record_is_transformed_once_while_the_coordinator_is_killed(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster()
-    transformations = [Transformation(cluster, library, rate=40, protocol="consumer") for library in LIBRARIES]
+    transformations = [Transformation(cluster, library, rate=40, protocol="consumer") for library in KIP_848_LIBRARIES]
 
     def wait_for_progress() -> None:
         before = {program: len(program.all("done")) for each in transformations for program in each.programs}
@@ -318,7 +311,7 @@ def test_the_protocol_becomes_available_when_a_rolling_upgrade_ends(new_cluster:
         upgrade(cluster.nodes[2])
         for node in cluster.nodes:
             until("the node serves the protocol", lambda: "group.version" in Java(node.address).call("features"))
-        members += [join(group, library, protocol="consumer") for library in LIBRARIES]
+        members += [join(group, library, protocol="consumer") for library in KIP_848_LIBRARIES]
         group.wait_shared(members)
         assert described(group)["type"] == "Consumer"
         wait_for_records(group, members)

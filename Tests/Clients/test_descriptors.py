@@ -9,6 +9,7 @@ import time
 import pytest
 
 from harness.batches import batch
+from harness.descriptors import limit_descriptors
 from harness.node import Node
 from harness.records import fresh
 from harness.waiting import until
@@ -17,17 +18,11 @@ from harness.wire import Wire
 pytestmark = pytest.mark.sleeps
 
 
-def allow(node: Node, count: int) -> None:
-    """Lets the node have so many descriptors from now on."""
-    _, most = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)
-    resource.prlimit(node.pid, resource.RLIMIT_NOFILE, (count, most))
-
-
 def test_connections_leave_a_node_what_its_files_need(new_node):
     node, partitions = new_node(), 60
     with contextlib.ExitStack() as stack:
         known = stack.enter_context(Wire(node.host, node.port))
-        allow(node, 400)
+        limit_descriptors(node, 400)
         for _ in range(600):
             stack.enter_context(socket.create_connection((node.host, node.port), 10))
         # Each partition has a file from its first record on.
@@ -68,7 +63,7 @@ def test_a_listener_that_gets_no_connection_rests(new_node):
     node = new_node()
     most = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0]
     # Not as many as it has now: one of those may be about to close, such as the connection that asked whether it is ready.
-    allow(node, 0)
+    limit_descriptors(node, 0)
     with socket.create_connection((node.host, node.port), 10):
         time.sleep(0.5)
         before = used(node)
@@ -76,7 +71,7 @@ def test_a_listener_that_gets_no_connection_rests(new_node):
         # One that tries all the time uses a processor of its own.
         assert used(node) - before < 0.5
         assert node.says("cannot accept connections: too many open files")
-    allow(node, most)
+    limit_descriptors(node, most)
     until("the node accepts connections again", lambda: node.answers(10))
 
 

@@ -1,6 +1,5 @@
 """`martlet doctor` against real nodes with real faults: each is named, with the node that it is about."""
 
-import json
 import ssl
 import subprocess
 import time
@@ -9,26 +8,12 @@ from pathlib import Path
 import pytest
 
 from harness.certificates import Certificates
+from harness.health import doctor, kinds
 from harness.node import Node, binary, free_ports
 from harness.records import fresh
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=50)
-
-
-def doctor(bootstrap: str, *options: str, timeout: int = 20) -> dict:
-    """What it finds; its status says whether that is anything."""
-    command = [binary(), "doctor", "--bootstrap", bootstrap, "--output", "json", "--timeout", str(timeout), *options]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60)
-    assert done.stderr == "", done.stderr
-    found = json.loads(done.stdout)
-    assert done.returncode == (0 if found["isWell"] else 1)
-    assert found["isWell"] == (found["findings"] == [])
-    return found
-
-
-def kinds(found: dict) -> list[tuple[str, int | None]]:
-    return [(f["kind"], f.get("node")) for f in found["findings"]]
 
 
 def until(expected: list[tuple[str, int | None]], *arguments: str) -> dict:

@@ -5,13 +5,12 @@ import time
 
 import pytest
 
+from harness.groups import EAGER, Front
 from harness.members import Group
 from harness.node import Node, free_ports
 from harness.proxy import Proxy
 from harness.records import fresh
 from harness.together import together
-from test_groups import EAGER
-from test_heartbeats import Front
 
 pytestmark = pytest.mark.measures(seconds=100)
 

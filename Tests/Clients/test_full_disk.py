@@ -10,10 +10,10 @@ from confluent_kafka.admin import AdminClient
 from adapters import Confluent, offsets
 from harness.admin import Metrics
 from harness.disk import SIZE_MB, produce, read_all
+from harness.health import doctor, kinds
 from harness.records import Record
 from harness.waiting import DEADLINE
 from harness.wire import Wire
-from test_doctor import doctor, kinds
 
 pytestmark = pytest.mark.sleeps
 

@@ -1,35 +1,17 @@
 """`martlet groups` and `martlet bench commit|groups|rebalance` against a node, with real consumers as members."""
 
 import json
-import subprocess
 import time
 
 import pytest
 from confluent_kafka import Consumer, Producer
 
 from adapters.confluent import Confluent
-from harness.node import binary
+from harness.commands import described, parsed, run
 from harness.records import fresh
 from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps
-
-
-def run(node, *arguments, ok=True, stdin=""):
-    """Runs a command against the node; returns what it printed, or, with ok=False, what it said had gone wrong."""
-    command = [binary(), *arguments, "--bootstrap", node.address, "--timeout", "20"]
-    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=120)
-    assert (done.returncode == 0) == ok, f"{command}: status {done.returncode}\n{done.stdout}\n{done.stderr}"
-    return done.stdout if ok else done.stderr
-
-
-def parsed(node, *arguments):
-    """Its JSON."""
-    return json.loads(run(node, *arguments))
-
-
-def described(node, group):
-    return parsed(node, "groups", "describe", group, "--output", "json")
 
 
 @pytest.fixture

@@ -10,14 +10,13 @@ import pytest
 from confluent_kafka import OFFSET_INVALID, Consumer, TopicPartition
 
 from harness.cluster import Cluster
+from harness.groups import KIP_848_LIBRARIES, Front, join
 from harness.members import Group
 from harness.node import Node, free_ports
 from harness.proxy import Proxy
 from harness.records import fresh
 from harness.waiting import DEADLINE
 from harness.wire import Wire
-from test_consumer_protocol import LIBRARIES, join
-from test_heartbeats import Front
 
 pytestmark = pytest.mark.sleeps(seconds=45)
 
@@ -44,7 +43,7 @@ def test_a_load_balancer_that_restarts_costs_no_member_its_place(new_node: Calla
     with Proxy(port, node.port) as proxy, contextlib.ExitStack() as stack:
         groups = [stack.enter_context(Group(Front(node, proxy), "confluent", protocol=name, assignor="range")) for name in ("classic", "consumer")]
         for group in groups:
-            group.wait_shared([join(group, library) for library in LIBRARIES])
+            group.wait_shared([join(group, library) for library in KIP_848_LIBRARIES])
         before = [len(group.rebalances()) for group in groups]
         proxy.is_down = True
         proxy.drop(set(proxy.open))
@@ -83,8 +82,8 @@ def test_librdkafka_ends_without_close_just_after_another_member_left(martlet: N
 def test_a_static_member_may_restart_at_once_after_a_crash(new_node: Callable[..., Node]) -> None:
     node = new_node({"limits.groups.reconnect-wait-ms": 3000})
     with Group(node, "confluent", protocol="consumer") as group:
-        crashing = [join(group, "confluent", instance=library) for library in LIBRARIES]
-        restarts = [group.member(library, instance=library) for library in LIBRARIES]
+        crashing = [join(group, "confluent", instance=library) for library in KIP_848_LIBRARIES]
+        restarts = [group.member(library, instance=library) for library in KIP_848_LIBRARIES]
         group.wait_shared(crashing)
         for old, new in zip(crashing, restarts):
             new.wait("ready")

@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+from harness.groups import EAGER, STATIC
 from harness.members import LIBRARIES, Group, Trickle
 from harness.node import Node
 from harness.together import together
@@ -11,10 +12,7 @@ from harness.wire import Wire
 
 pytestmark = pytest.mark.measures(seconds=115)
 
-EAGER = {"confluent": "range", "kafka-python": "roundrobin", "aiokafka": "roundrobin", "sarama": "range", "kafka-go": "", "java": "", "java-2.6": "sticky"}
-"""How their members share partitions where a test says nothing else; "" is the library's own choice."""
 COOPERATIVE = ["confluent", "kafka-python", "java", "java-2.6"]
-STATIC = ["confluent", "kafka-python", "aiokafka", "java"]  # Sarama 1.22 and kafka-go 0.2.1 know no static membership
 
 CASES = [(name, assignor) for name, assignor in EAGER.items()] + [(name, "cooperative") for name in COOPERATIVE]
 CASES += [("java", "roundrobin"), ("java", "sticky")]

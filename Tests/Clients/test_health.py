@@ -20,6 +20,7 @@ from harness import released
 from harness.admin import Metrics, ask
 from harness.cluster import Cluster
 from harness.console import Api
+from harness.health import change, run, status
 from harness.node import Node, binary
 from harness.released import V0_1, V0_2, Release
 from harness.wire import Wire
@@ -32,16 +33,6 @@ Problems = set[tuple[str, int | None]]
 WARNINGS = {"node_drained", "too_few_voters", "limit_reached"}
 
 
-def run(node: Node, *words: str, program: str | None = None) -> subprocess.CompletedProcess[str]:
-    command = [program or binary(), *words, "--bootstrap", node.address, "--timeout", "10"]
-    return subprocess.run(command, capture_output=True, text=True, timeout=90)
-
-
-def change(node: Node, *words: str) -> None:
-    done = subprocess.run([binary(), *words, "--bootstrap", node.address, "--timeout", "60"], capture_output=True, text=True, timeout=150)
-    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
-
-
 def reassign(node: Node, partition: TopicPartition, replicas: list[int]) -> object:
     """Returns the error, if any. The client may pick a node that has just been killed."""
     try:
@@ -49,11 +40,6 @@ def reassign(node: Node, partition: TopicPartition, replicas: list[int]) -> obje
             return admin.alter_partition_reassignments({partition: replicas})[partition]
     except KafkaError as error:
         return error
-
-
-def status(node: Node) -> dict[str, Any]:
-    """The report; an empty one if the command timed out."""
-    return json.loads(run(node, "cluster", "status", "--output", "json").stdout or '{"nodes": [], "problems": []}')
 
 
 def of_findings(findings: list[dict[str, Any]]) -> Problems:

@@ -6,12 +6,12 @@ import time
 
 import pytest
 
+from harness.groups import EAGER, STATIC, Front
 from harness.members import LIBRARIES, Group, Trickle, environment_number
 from harness.node import Node, free_ports
 from harness.pace import Pace
 from harness.proxy import Proxy
 from harness.together import together
-from test_groups import EAGER, STATIC
 
 pytestmark = pytest.mark.measures(seconds=80)
 
@@ -36,14 +36,6 @@ def watched(tmp_path_factory):
 def longest(spans: list[tuple[float, float]]) -> float:
     """Seconds that the longest of these took; each is given by its beginning and end."""
     return max((until - since for since, until in spans), default=0)
-
-
-class Front:
-    """The node as clients see it: behind the proxy."""
-
-    def __init__(self, node: Node, proxy: Proxy):
-        self.node, self.proxy = node, proxy
-        self.host, self.port, self.address = node.host, node.port, f"127.0.0.1:{proxy.port}"
 
 
 def lives_watched(node: Node, proxy: Proxy, pace: Pace, library: str, hurried: bool) -> str:

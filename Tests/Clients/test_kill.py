@@ -12,6 +12,7 @@ import pytest
 from adapters import offsets
 from adapters.confluent import Confluent
 from harness import batches
+from harness.durability import verify, wait_for_progress
 from harness.load import (
     AioKafkaLoad,
     ConfluentLoad,
@@ -22,10 +23,9 @@ from harness.load import (
     KcatLoad,
     Load,
     SaramaLoad,
-    number,
     payload,
 )
-from harness.node import ROOT, Node
+from harness.node import ROOT
 from harness.records import Record
 from harness.waiting import DEADLINE
 from harness.wire import Wire
@@ -40,48 +40,6 @@ def tmp_path() -> Iterator[pathlib.Path]:
     """On the disk, where a sync takes long enough for a kill to interrupt it."""
     with tempfile.TemporaryDirectory(dir=ROOT / ".build") as directory:
         yield pathlib.Path(directory)
-
-
-def contents(node: Node, load: Load) -> dict[tuple[int, int], int]:
-    """All records of a load's topic: (partition, offset) -> n. Checks that offsets have no gaps and that values are whole."""
-    reader, found = Confluent(node.address), {}
-    for p in range(load.partitions):
-        low, high = reader.watermarks(load.topic, p)
-        assert low == 0
-        for expected, r in enumerate(reader.consume(load.topic, p, 0, high, timeout=DEADLINE)):
-            assert r.offset == expected, f"{load.name}/{p}: offset {r.offset} where {expected} was due"
-            n = number(r.value)
-            assert r.value == payload(load.name, n), f"{load.name}/{p}@{r.offset}: other bytes than were sent as record {n}"
-            found[p, r.offset] = n
-    return found
-
-
-def verify(node: Node, load: Load, seen: dict[tuple[int, int], int]) -> dict[tuple[int, int], int]:
-    """Every acknowledgement so far holds, and nothing that a reader saw before has changed. Returns what is there now."""
-    acknowledged = dict(load.acknowledged)  # before reading: the load goes on
-    there = contents(node, load)
-    lost = [f"{n} at {at}" for n, at in acknowledged.items() if at[1] is not None and there.get(at) != n]
-    present = set(there.values())
-    lost += [f"{n} anywhere" for n, at in acknowledged.items() if at[1] is None and n not in present]
-    assert not lost, f"{load.name}: {len(lost)} of {len(acknowledged)} acknowledged records are not there: {lost[:10]}"
-    changed = [f"{at}: {n} became {there.get(at)}" for at, n in seen.items() if there.get(at) != n]
-    assert not changed, f"{load.name}: records that a reader saw have changed: {changed[:10]}"
-    if load.exactly_once:
-        for p in range(load.partitions):
-            order = [n for (part, _), n in sorted(there.items()) if part == p]
-            wrong = [(a, b) for a, b in zip(order, order[1:]) if b <= a]
-            assert not wrong, f"{load.name}/{p}: repeated or out of order: {wrong[:10]}"
-    return there
-
-
-def wait_for_progress(loads: list[Load], timeout: float = DEADLINE) -> None:
-    """Each client goes on by itself after a restart."""
-    before = {load.name: len(load.acknowledged) for load in loads}
-    end = time.monotonic() + timeout
-    while any(len(load.acknowledged) <= before[load.name] for load in loads):
-        stuck = [load.name for load in loads if len(load.acknowledged) <= before[load.name]]
-        assert time.monotonic() < end, f"no acknowledgement within {timeout} s of the restart: {stuck} {[x.errors[:3] for x in loads]}"
-        time.sleep(0.02)
 
 
 GROUPS = {

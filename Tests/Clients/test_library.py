@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
+from harness.acls import ALICE, CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.members import Group
@@ -16,7 +17,6 @@ from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.transforming import Transformation
 from harness.waiting import DEADLINE
-from test_acls import ALICE, CONFIG, acls, add_users
 
 pytestmark = pytest.mark.computes(seconds=100)
 

@@ -4,10 +4,9 @@ import time
 
 import pytest
 
+from harness.durability import finish, start_loads, wait_for_progress
 from harness.links import Links
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
-from test_cluster import finish, start_loads
-from test_kill import wait_for_progress
 
 pytestmark = pytest.mark.measures(seconds=35)
 

@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import subprocess
 import time
 
 import pytest
@@ -16,29 +15,15 @@ from adapters.kcat import Kcat
 from harness.admin import read
 from harness.batches import batch
 from harness.cluster import Cluster, is_well
-from harness.node import Node, binary
-from harness.records import Record
+from harness.durability import create_topic
+from harness.majority import COUNT, PARTITIONS, command, expect, fill, lose_disk, recover_from
+from harness.node import Node
 from harness.waiting import until
 from harness.wire import Wire
-from test_cluster import topic
 
 pytestmark = pytest.mark.sleeps
 
 NOT_ENOUGH_REPLICAS, COORDINATOR_NOT_AVAILABLE, OFFSET_NOT_AVAILABLE_BEFORE_KIP_207 = 19, 15, 5
-PARTITIONS, COUNT = 3, 200
-
-
-def fill(address: str, name: str, first: int = 0) -> None:
-    client = Confluent(address)
-    for partition in range(PARTITIONS):
-        client.produce(name, partition, [Record(b"%d" % n) for n in range(first, first + COUNT)])
-
-
-def expect(client, name: str, count: int = COUNT) -> None:
-    """The client reads every record from the start."""
-    for partition in range(PARTITIONS):
-        read = client.consume(name, partition, 0, count)
-        assert [r.value for r in read] == [b"%d" % n for n in range(count)], f"{client.name}, partition {partition}"
 
 
 def wait_for_caretaker(node: Node, name: str, timeout: float = 10) -> None:
@@ -76,7 +61,7 @@ def read_on(consumer: Consumer, count: int = PARTITIONS * COUNT) -> None:
 @pytest.mark.measures(seconds=30)
 def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_cluster):
     cluster = new_cluster()
-    topic(cluster, "t", PARTITIONS)
+    create_topic(cluster, "t", PARTITIONS)
     fill(cluster.address, "t")
     consumer = reader(cluster, "t")
     # The last of the followers hears within a moment that all is committed.
@@ -138,38 +123,6 @@ def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_clust
     consumer.close()
 
 
-def command(node: Node, *words: str, status: int = 0) -> str:
-    """Runs `martlet cluster`, asked of a node; returns what it printed."""
-    done = subprocess.run([binary(), "cluster", *words, "--bootstrap", node.address], capture_output=True, text=True, timeout=120)
-    assert done.returncode == status, f"{words}: status {done.returncode}\n{done.stdout}\n{done.stderr}"
-    return done.stdout
-
-
-def lose_disk(node: Node) -> None:
-    node.kill()
-    shutil.rmtree(node.directory / "data")
-
-
-def has_reached(node: Node, other: int) -> bool:
-    """Whether a node has had contact with another since its last start."""
-    return f"node {other} is reachable" in node.log_tail().rsplit("--- ", 1)[-1]
-
-
-def go_on_with(survivor: Node, cluster: Cluster) -> None:
-    """Starts the other nodes, whose disks are empty, and gives up what they had."""
-    others = [node for node in cluster.nodes if node is not survivor]
-    for node in others:
-        node.launch()
-    end = time.monotonic() + 30
-    while not all(has_reached(node, 1) for node in others):
-        assert time.monotonic() < end, "the nodes do not find each other"
-        time.sleep(0.1)
-    command(survivor, "recover", "--execute")
-    for node in others:
-        node.wait_ready(60)
-    cluster.wait_whole(60)
-
-
 @pytest.mark.timeout(240)
 def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluster):
     cluster = new_cluster()
@@ -210,7 +163,7 @@ def lags(node: Node) -> list[int]:
 
 def fill_and_commit(cluster: Cluster) -> None:
     """A topic `t` with records, and an offset that a group `g` has committed for it."""
-    topic(cluster, "t", PARTITIONS)
+    create_topic(cluster, "t", PARTITIONS)
     fill(cluster.address, "t")
     coordinator = cluster.coordinator("g")
     with Wire(coordinator.host, coordinator.port) as wire:
@@ -227,7 +180,7 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on_with_the_third(new_clust
     survivor, *others = cluster.nodes
     for node in others:
         lose_disk(node)
-    go_on_with(survivor, cluster)
+    recover_from(survivor, cluster)
     expect(Confluent(cluster.address), "t")
     assert cluster.committed("g", "t", [0]) == {0: 7}
     fill(cluster.address, "t", first=COUNT)
@@ -258,7 +211,7 @@ def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
         lose_disk(node)
     copy.rename(data)
     first.start()
-    go_on_with(first, cluster)
+    recover_from(first, cluster)
     expect(Confluent(cluster.address), "t")
     assert cluster.committed("g", "t", [0]) == {0: 7}
     fill(cluster.address, "t", first=COUNT)
@@ -269,7 +222,7 @@ def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
 def test_a_producer_that_outlives_a_restore_shares_its_id_with_no_new_one(new_cluster):
     """With one id, a partition would acknowledge the records of the second producer as retries of the first, and drop them."""
     cluster = new_cluster()
-    topic(cluster, "t", 2)
+    create_topic(cluster, "t", 2)
     first = cluster.nodes[0]
     data, copy = first.directory / "data", first.directory / "copy"
     assert first.stop() == 0
@@ -290,5 +243,5 @@ def test_a_producer_that_outlives_a_restore_shares_its_id_with_no_new_one(new_cl
         lose_disk(node)
     copy.rename(data)
     first.start()
-    go_on_with(first, cluster)
+    recover_from(first, cluster)
     assert [send(old, 0, b"old"), send(Producer(settings), 0, b"new")] == [0, 1]

@@ -18,6 +18,7 @@ import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 from harness import store as s3
+from harness.archive import QUICK, archiving_node, wait_until_archived
 from harness.faulty_store import FaultyStore
 from harness.isolation import run_isolated
 from harness.node import Node, binary
@@ -25,7 +26,6 @@ from harness.ports import free_port
 from harness.store import Minio, RealStore
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_archive import QUICK, archiving_node, wait_until_archived
 
 pytestmark = pytest.mark.sleeps(seconds=80)
 

@@ -13,13 +13,12 @@ from kafka import KafkaAdminClient, TopicPartition
 
 from adapters.confluent import Confluent
 from harness.cluster import Cluster, is_well
+from harness.durability import finish, wait_for_progress
 from harness.load import ConfluentLoad
+from harness.majority import COUNT, expect, fill, lose_disk
 from harness.node import Node, binary
 from harness.waiting import until
 from harness.wire import Wire
-from test_cluster import finish
-from test_kill import wait_for_progress
-from test_majority import COUNT, expect, fill, lose_disk
 
 pytestmark = pytest.mark.sleeps(seconds=60)
 

@@ -17,6 +17,7 @@ from kafka.errors import KafkaError as KafkaPythonError
 from harness import released
 from harness.cluster import Cluster
 from harness.contents import contents, differences, read_to_end, summary
+from harness.durability import finish, start_loads, wait_for_progress
 from harness.faulty_store import FaultyStore
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
@@ -27,8 +28,6 @@ from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
 from harness.waiting import DEADLINE
-from test_cluster import finish, start_loads
-from test_kill import wait_for_progress
 
 pytestmark = [pytest.mark.computes(seconds=390), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
 

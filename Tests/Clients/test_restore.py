@@ -1,12 +1,9 @@
 """A restore gives a state that applications can continue from, or says why it cannot."""
 
 import json
-import os
 import pathlib
-import subprocess
 import time
 from collections.abc import Callable
-from typing import Any
 
 import pytest
 from confluent_kafka import KafkaError, Producer, TopicPartition
@@ -14,76 +11,23 @@ from confluent_kafka import KafkaError, Producer, TopicPartition
 from adapters import Confluent, Java
 from harness import released
 from harness import store as s3
+from harness.archive import archiving_cluster, archiving_node
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.logins import SCRAM_256, Login, ask_kafka_python
-from harness.node import Node, binary
-from harness.records import Record
-from harness.waiting import DEADLINE
-from test_archive import archiving_cluster, archiving_node, until
+from harness.node import Node
+from harness.restore import CONFIG, SECURED, TIERED, commit, committed, flush, inspect, objects, restore, values, write
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=300)
 
 NewNode = Callable[..., Node]
-
-# Nothing but a flush takes a recovery point or uploads a few records.
-CONFIG = {"archive": "s3://records/test", "log.retention.check.interval.ms": "300"}
-TIERED = {"remote.storage.enable": "true"}
-SECURED = {
-    "sasl.enabled.mechanisms": SCRAM_256,
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users": "User:ANONYMOUS",
-}
-
-
-def restore(node: Node, *words: str, status: int = 0) -> str:
-    """The archive's settings come from the node's file. It does not wait for the former owner's heartbeat to end."""
-    return node.martlet("archive", "restore", "--take-over", "--config", str(node.config), *words, status=status, **s3.VARIABLES)
-
-
-def inspect(node: Node, *words: str, status: int = 0) -> str:
-    """Runs `archive list` or `archive verify`, which need no cluster."""
-    command = [binary(), "archive", *words, "--config", str(node.config)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
-    assert done.returncode == status, done.stdout + done.stderr
-    return done.stdout + done.stderr
-
-
-def flush(node: Node) -> None:
-    node.martlet("archive", "flush")
-
-
-def objects(endpoint: str, under: str = "") -> dict[str, str]:
-    """The checksum of each object, by name."""
-    pages = s3.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket="records", Prefix=f"test/{under}")
-    return {found["Key"]: found["ETag"] for page in pages for found in page.get("Contents", []) if "/heartbeats/" not in found["Key"]}
 
 
 def archived_end(node: Node, topic: str) -> int:
     """By the manifest. The topic has one partition."""
     lines = [json.loads(line) for line in inspect(node, "list", "--output", "json").splitlines() if line.startswith("{")]
     return sum(line["records"] for line in lines if line["topic"] == topic)
-
-
-def values(node: Node | Cluster, topic: str, partition: int = 0) -> list[bytes]:
-    return [record.value for record in Confluent(node.address).replay(topic, partition)]
-
-
-def write(node: Node, topic: str, texts: list[bytes], partition: int = 0, **fields: Any) -> None:
-    Confluent(node.address).produce(topic, partition, [Record(text, **fields) for text in texts])
-
-
-def commit(node: Node, group: str, topic: str, offset: int) -> None:
-    line = json.dumps({"group": group, "topic": topic, "partition": 0, "offset": offset})
-    node.martlet("groups", "import", "-", "--execute", password=line)
-
-
-def committed(node: Node, group: str, topic: str) -> int:
-    consumer = Confluent(node.address).consumer(**{"group.id": group})
-    try:
-        return consumer.committed([TopicPartition(topic, 0)], DEADLINE)[0].offset
-    finally:
-        consumer.close()
 
 
 def process(node: Node, end: int) -> None:
@@ -118,7 +62,7 @@ def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Call
     flush(node)
     # `audit` and `state` fill objects after the recovery point, but `out` does not.
     process(node, 200)
-    until(lambda: min(archived_end(node, "audit"), archived_end(node, "state")) > 150, "full objects are not uploaded")
+    until("full objects are uploaded", lambda: min(archived_end(node, "audit"), archived_end(node, "state")) > 150, pause=0.2)
     assert archived_end(node, "out") <= 55
     for each in lost.nodes:
         each.kill()
@@ -167,7 +111,7 @@ def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(n
     (left_over,) = objects(endpoint, "topics/deleted/")
     content = bucket.get_object(Bucket="records", Key=left_over)["Body"].read()
     client.delete_topic("deleted")
-    until(lambda: not objects(endpoint, "topics/deleted/"), "the objects of a deleted topic stay")
+    until("the deleted topic's objects are gone", lambda: not objects(endpoint, "topics/deleted/"), pause=0.2)
     client.create_partitions("ledger", 3)
     client.change_configs("ledger", {"max.message.bytes": "6000"}, [])
     flush(lost)
@@ -193,7 +137,7 @@ def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(n
     # Retention has run when it has emptied a topic that is not protected.
     client.create_topic("expiring", 1, {"retention.ms": "1"})
     write(node, "expiring", [b"a"], timestamp=long_ago)
-    until(lambda: client.watermarks("expiring", 0)[0] == 1, "retention does not run")
+    until("retention runs", lambda: client.watermarks("expiring", 0)[0] == 1, pause=0.2)
     assert values(node, "ledger") == values(node, "document.versions") == [b"a", b"b"]
 
 
@@ -259,7 +203,7 @@ def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store
     assert values(node, "t") == [b"a", b"b", b"c", b"rehearsed"] and committed(node, "readers", "t") == 1
     said = node.martlet("archive", "status")
     assert "read-only" in said and "healthy" not in said, said
-    until(lambda: "read-only, so new records are not archived: t\n" in node.martlet("cluster", "status"), "the status hides the rehearsal")
+    until("the status shows it", lambda: "read-only, so new records are not archived: t\n" in node.martlet("cluster", "status"), pause=0.2)
     assert "read-only" not in lost.martlet("cluster", "status")
     Confluent(node.address).delete_topic("t")
     assert node.stop() == 0
@@ -277,7 +221,7 @@ def test_a_rehearsal_leaves_the_owner_alone(lost: Node, new_node: NewNode, store
 
 @pytest.mark.parametrize(("gone", "left"), [(0, [b"b", b"c"]), (2, [b"a", b"b"])], ids=["first", "last"])
 def test_a_missing_object_fails_every_check(lost: Node, new_node: NewNode, store: FaultyStore, gone: int, left: list[bytes]) -> None:
-    until(lambda: Java(lost.address).call("list-offsets", topic="t", partitions=[0], which="earliest-local")["0"] == 3, "records stay local")
+    until("no record is local", lambda: Java(lost.address).call("list-offsets", topic="t", partitions=[0], which="earliest-local")["0"] == 3, pause=0.2)
     s3.client(store.endpoint).delete_object(Bucket="records", Key=sorted(objects(store.endpoint, "topics/"))[gone])
     missing = f"t-0: offsets {gone} to {gone} are missing from the archive"
     assert missing in inspect(lost, "verify", status=1)
@@ -286,8 +230,8 @@ def test_a_missing_object_fails_every_check(lost: Node, new_node: NewNode, store
     message = consumer.poll(DEADLINE)
     consumer.close()
     assert message is not None and message.error().code() == KafkaError.INVALID_MSG
-    until(lambda: "lacks 1 of its archived objects" in lost.martlet("doctor", status=None), "the doctor finds nothing")
-    until(lambda: "failing" in lost.martlet("archive", "status", status=None), "the status shows nothing")
+    until("the doctor reports the loss", lambda: "lacks 1 of its archived objects" in lost.martlet("doctor", status=None), pause=0.2)
+    until("the status shows the failure", lambda: "failing" in lost.martlet("archive", "status", status=None), pause=0.2)
     for command in (["archive", "status"], ["doctor"], ["archive", "flush"]):
         lost.martlet(*command, status=1)
     lost.kill()
@@ -317,9 +261,9 @@ def test_a_node_notices_missing_objects_that_nobody_reads(new_node: NewNode, sto
     bucket, (name,) = s3.client(store.endpoint), objects(store.endpoint, "topics/")
     content = bucket.get_object(Bucket="records", Key=name)["Body"].read()
     bucket.delete_object(Bucket="records", Key=name)
-    until(lambda: "lacks 1 of its archived objects" in node.martlet("cluster", "status", status=None), "the verdict shows nothing")
+    until("the verdict shows the loss", lambda: "lacks 1 of its archived objects" in node.martlet("cluster", "status", status=None), pause=0.2)
     bucket.put_object(Bucket="records", Key=name, Body=content)
-    until(lambda: "lacks" not in node.martlet("cluster", "status", status=None), "the problem stays")
+    until("the problem is gone", lambda: "lacks" not in node.martlet("cluster", "status", status=None), pause=0.2)
 
 
 @pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
@@ -330,13 +274,13 @@ def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: Ne
     old.start()
     old.martlet("cluster", "configure", "log.retention.ms=-1")
     for topic in ("ledger", "later"):
-        until(lambda: "created" in old.martlet("topics", "create", topic, "--config", "remote.storage.enable=true", status=None), "no tiered storage")
+        until("it is created", lambda: "created" in old.martlet("topics", "create", topic, "--config", "remote.storage.enable=true", status=None), pause=0.2)
         write(old, topic, [b"a", b"b"], timestamp=int(time.time() - 300 * 86400) * 1000)
     for topic in ("ledger", "later"):
         commit(old, "readers", topic, 1)
-    until(lambda: "later" in (s3.read_object(real_store.endpoint, "records", "test/groups/readers.json") or ""), "no offsets are archived")
-    until(lambda: bool(objects(real_store.endpoint, "topics/")), "no records are archived")
-    until(lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2, "not all is archived")
+    until("offsets are archived", lambda: "later" in (s3.read_object(real_store.endpoint, "records", "test/groups/readers.json") or ""), pause=0.2)
+    until("records are archived", lambda: bool(objects(real_store.endpoint, "topics/")), pause=0.2)
+    until("everything is archived", lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2, pause=0.2)
     old.kill()
 
     node = archiving_node(new_node, real_store.endpoint, CONFIG)

@@ -7,10 +7,11 @@ import pytest
 
 from adapters import Confluent
 from harness import store as s3
+from harness.archive import archiving_node
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from test_archive import archiving_node, until
-from test_restore import CONFIG, SECURED, TIERED, commit, flush, inspect, objects, restore, values, write
+from harness.restore import CONFIG, SECURED, TIERED, commit, flush, inspect, objects, restore, values, write
+from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps(seconds=100)
 
@@ -98,11 +99,11 @@ def test_the_nodes_report_a_lost_point_and_lost_offset_files_until_they_have_rep
         said = node.martlet("archive", "status", status=None)
         return "recovery/0000000001.a" in said and "groups/readers.json" in said
 
-    until(is_reported, "the status does not name what is missing")
+    until("the status names what is missing", is_reported, pause=0.2)
     said = node.martlet("archive", "status", status=1)
     assert "incomplete" in said and "healthy" not in said, said
     store.is_read_only = False
-    until(lambda: node.martlet("archive", "status", status=None).count("healthy") == 2, "the problem stays")
+    until("the problem is gone", lambda: node.martlet("archive", "status", status=None).count("healthy") == 2, pause=0.2)
     inspect(node, "verify")
 
 

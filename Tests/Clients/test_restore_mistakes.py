@@ -11,14 +11,14 @@ import pytest
 
 from adapters import Confluent, Java
 from harness import store as s3
+from harness.archive import archiving_cluster, archiving_node
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
+from harness.health import problems
 from harness.members import HostedMember, MemberProcess
 from harness.node import Node, binary
+from harness.restore import CONFIG, SECURED, TIERED, commit, committed, flush, inspect, objects, restore, values, write
 from harness.waiting import DEADLINE, until
-from test_archive import archiving_cluster, archiving_node
-from test_archive_owner import problems
-from test_restore import CONFIG, SECURED, TIERED, commit, committed, flush, inspect, objects, restore, values, write
 
 pytestmark = pytest.mark.sleeps(seconds=80)
 

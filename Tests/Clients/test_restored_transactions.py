@@ -13,13 +13,13 @@ from adapters.base import ClientError
 from harness.batches import batch
 from harness.cluster import Cluster
 from harness.contents import read_to_end
+from harness.durability import create_topic
+from harness.majority import has_reached, lose_disk, recover_from
 from harness.members import Group
 from harness.node import Node
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_cluster import topic
-from test_majority import go_on_with, has_reached, lose_disk
 
 pytestmark = pytest.mark.sleeps(seconds=60)
 
@@ -89,14 +89,14 @@ def undone_by_restore(cluster: Cluster) -> Iterator[None]:
         lose_disk(node)
     copy.rename(data)
     first.start()
-    go_on_with(first, cluster)
+    recover_from(first, cluster)
 
 
 def new_names(cluster: Cluster) -> dict[type[Client], str]:
     """For each client, a name for its topic and its transactional id."""
     names = {kind: fresh("payments") for kind in CLIENTS}
     for name in names.values():
-        topic(cluster, name, 1)
+        create_topic(cluster, name, 1)
     return names
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable
 import pytest
 
 from adapters import Confluent, Java
+from harness.archive import figure
 from harness.isolation import run_isolated
 from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.node import Node
@@ -13,7 +14,6 @@ from harness.queue import SeaweedQueue, field
 from harness.records import Record
 from harness.store import weed
 from harness.waiting import DEADLINE, until
-from test_archive import figure
 
 pytestmark = pytest.mark.sleeps(seconds=180)
 

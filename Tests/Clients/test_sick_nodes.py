@@ -15,15 +15,14 @@ from adapters import Java
 from harness.admin import Metrics
 from harness.batches import batch
 from harness.cluster import Cluster
+from harness.descriptors import limit_descriptors
 from harness.disk import produce
+from harness.durability import finish, start_loads
+from harness.health import change, commits, leaders, status
 from harness.load import ConfluentLoad, JavaLoad
 from harness.node import Node
 from harness.waiting import until
 from harness.wire import Wire
-from test_cluster import finish, start_loads
-from test_descriptors import allow
-from test_health import change, status
-from test_slow_disk import commits, leaders
 
 pytestmark = pytest.mark.sleeps(seconds=30)
 
@@ -101,11 +100,11 @@ def test_a_write_waits_for_a_descriptor(new_node: Callable[..., Node]) -> None:
     node = new_node(config={"limits.journal.segment-bytes": 4096})
     with Wire(node.host, node.port) as wire:
         assert wire.api_versions()
-        allow(node, 0)
+        limit_descriptors(node, 0)
         assert wire.create_topic("new") == 0
         wire.send(0, 7, wire.produce_body("new", 0, batch([bytes(8192)]), timeout_ms=60_000))
         assert node.says("run out of file descriptors")
-        allow(node, 1000)
+        limit_descriptors(node, 1000)
         assert wire.produce_answer(wire.receive()[1]) == (0, 0)
     wait_until("all is well", lambda: status(node).get("isWell"))
 

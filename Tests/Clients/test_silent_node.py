@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from failover import gaps
+from harness.figures import gaps
 from harness.members import Group, MemberProcess
 from harness.node import Node
 

@@ -20,6 +20,8 @@ from harness.balancer import CONFIGURATION, Balancer, add_listeners, haproxy
 from harness.batches import batch
 from harness.certificates import Certificates
 from harness.cluster import Cluster
+from harness.durability import verify, wait_for_progress
+from harness.health import doctor, kinds
 from harness.load import ConfluentLoad, IdempotentSaramaLoad, JavaLoad, KafkaPythonLoad, Load
 from harness.logins import SCRAM_256, Login
 from harness.members import Group
@@ -29,8 +31,6 @@ from harness.released import V0_2
 from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_doctor import doctor, kinds
-from test_kill import verify, wait_for_progress
 from workload.checker import check, report
 from workload.run import NODE_SETTINGS, Workload
 

@@ -7,14 +7,13 @@ from collections.abc import Callable
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
+from harness.archive import QUICK, listed
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.node import free_ports
 from harness.store import VARIABLES
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
-from test_archive import QUICK
-from test_archive_faults import listed
 
 pytestmark = pytest.mark.computes(seconds=10)
 

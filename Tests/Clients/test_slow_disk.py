@@ -6,18 +6,18 @@ import subprocess
 from collections.abc import Callable
 
 import pytest
-from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import NewTopic
 
 from adapters import ClientError, Confluent, Java
 from adapters.confluent import answer
 from harness.admin import Metrics
 from harness.cluster import Cluster
-from harness.load import ConfluentLoad, JavaLoad, Load
+from harness.durability import finish, start_loads
+from harness.health import commits, leaders
+from harness.load import ConfluentLoad, JavaLoad
 from harness.node import ROOT, binary
 from harness.records import fresh
 from harness.waiting import until
-from test_cluster import finish, start_loads
 
 pytestmark = pytest.mark.sleeps(seconds=20)
 
@@ -38,20 +38,6 @@ def dynamic_program() -> str:
 
 
 wait_until = functools.partial(until, timeout=60, pause=0.1)
-
-
-def leaders(cluster: Cluster, loads: list[Load]) -> set[int]:
-    return {partition["leader"] for load in loads for partition in cluster.partitions(load.topic)}
-
-
-def commits(cluster: Cluster, group: str, topic: str) -> bool:
-    consumer = Consumer({"bootstrap.servers": cluster.address, "group.id": group, "log_level": 0})
-    try:
-        return not any(p.error for p in consumer.commit(offsets=[TopicPartition(topic, 0, 1)], asynchronous=False))
-    except KafkaException:
-        return False
-    finally:
-        consumer.close()
 
 
 def creates_topic(client: Confluent | Java) -> bool:

@@ -8,11 +8,11 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from adapters import Java
 from adapters.confluent import Confluent
+from harness.commands import described, parsed, run
 from harness.node import Node
 from harness.records import Record, fresh
 from harness.transforming import Transformation
 from harness.waiting import DEADLINE
-from test_group_commands import described, parsed, run
 
 pytestmark = pytest.mark.computes(seconds=130)
 

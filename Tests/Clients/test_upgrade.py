@@ -9,13 +9,13 @@ from collections.abc import Callable
 
 import pytest
 
+from harness.acls import ALICE, CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
 from harness.waiting import DEADLINE
-from test_acls import ALICE, CONFIG, acls, add_users
 
 pytestmark = pytest.mark.sleeps(seconds=120)
 
