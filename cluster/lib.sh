@@ -151,7 +151,7 @@ shell_path() {
     printf '%q' "$path"
 }
 
-# Prints the cluster's addresses and commands to try, ending with the stop command $1. Tests/Clients/test_next_steps.py runs the commands in order.
+# Prints the cluster's addresses and commands to try, ending with the stop command $1. Tests/Clients/manual/test_next_steps.py runs the commands in order.
 print_next_steps() {
     local martlet ca options
     martlet=$(shell_path "$MARTLET") ca=$(shell_path "$DIR/tls/ca.pem") options="--dir $(shell_path "$DIR")"

@@ -26,7 +26,7 @@ class Counter:
 
     def __init__(self, program: str, bootstrap: str, topic: str, directory: pathlib.Path):
         python = ROOT / ".build/streams-venv/bin/python"
-        command = [python, pathlib.Path(__file__).parent / "streams" / f"{program}_count.py", bootstrap, topic]
+        command = [python, pathlib.Path(__file__).parents[1] / "streams" / f"{program}_count.py", bootstrap, topic]
         self.log = (directory / f"{program}.log").open("ab")
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=self.log, text=True, cwd=directory)
         self.counts: dict[str, int] = {}

@@ -38,4 +38,4 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         longest: dict[object, int] = {}
         for item in items:
             longest[item.path] = max(longest.get(item.path, 0), marks[item].kwargs.get("seconds", 0))
-        items.sort(key=lambda item: -longest[item.path])
+        items.sort(key=lambda item: (-longest[item.path], item.path.name))

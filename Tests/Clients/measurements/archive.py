@@ -1,6 +1,6 @@
 """How quickly records go to an object store on this machine and come back, and what that takes from producers.
 
-../../.build/clients-venv/bin/python measure_archive.py
+../../.build/clients-venv/bin/python -m measurements.archive
 """
 
 import argparse

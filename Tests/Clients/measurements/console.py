@@ -1,4 +1,4 @@
-"""What the web console costs a browser and a node with 2,000 topics and 10,000 groups: `python measure_console.py [SECONDS]`.
+"""What the web console costs a browser and a node with 2,000 topics and 10,000 groups: `python -m measurements.console [SECONDS]`.
 
 Prints the bytes and the time of the first page, and the node's share of a core with each page open for so many seconds, and with none.
 """

@@ -1,4 +1,4 @@
-"""What the offset history costs a node: `python measure_history.py [speed] [memory]` (both). Prints one JSON line for each.
+"""What the offset history costs a node: `python -m measurements.history [speed] [memory]` (both). Prints one JSON line for each.
 
 Both compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a standalone
 consumer, which costs the history more than a member does.

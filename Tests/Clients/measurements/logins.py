@@ -1,4 +1,4 @@
-"""What a thousand clients that log in at once cost those who are there: `python measure_logins.py [ROUNDS]`.
+"""What a thousand clients that log in at once cost those who are there: `python -m measurements.logins [ROUNDS]`.
 
 Prints the latency of heartbeats (p99) without them and beside them, the median of all rounds. The newcomers hash no passwords, as that would spread them over
 seconds on a machine that they share with the node, and yield to everybody else.

@@ -2,7 +2,7 @@
 
 Its broker listens on all addresses, so this gets a network of its own:
 
-unshare --net sh -c 'ip link set lo up && ../../.build/clients-venv/bin/python measure_publisher.py'
+unshare --net sh -c 'ip link set lo up && ../../.build/clients-venv/bin/python -m measurements.publisher'
 """
 
 import pathlib

@@ -1,6 +1,6 @@
 """How long consumers wait for their partitions on three nodes, as the Java client and librdkafka see it.
 
-usage: measure_rebalances.py [--protocol consumer|classic] [--rounds N] [--part changes|kills|failovers]... [--idle SECONDS]
+usage: python -m measurements.rebalances [--protocol consumer|classic] [--rounds N] [--part changes|kills|failovers]... [--idle SECONDS]
                              [--poll-ms MS] [--set NAME=VALUE]... [LIBRARY...]
 
 Prints one JSON line for each library and event, with times in seconds. Nodes and clients have their default timeouts.

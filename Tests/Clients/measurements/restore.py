@@ -1,6 +1,6 @@
 """How long a restore of one partition with many small objects takes, if the store needs 30 ms for each request and rejects one in 500.
 
-../../.build/clients-venv/bin/python measure_restore.py [OBJECTS]
+../../.build/clients-venv/bin/python -m measurements.restore [OBJECTS]
 """
 
 import asyncio

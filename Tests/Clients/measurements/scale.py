@@ -1,4 +1,6 @@
-"""What many partitions and groups cost three nodes: `python measure_scale.py [--partitions N] [--groups N] [STEP...]`. Prints one JSON line for each step.
+"""What many partitions and groups cost three nodes: `python -m measurements.scale [--partitions N] [--groups N] [STEP...]`.
+
+Prints one JSON line for each step.
 
 Every partition has three replicas and one record. Every group has five committed offsets. The steps run in this order, all of them by default:
 

@@ -1,4 +1,4 @@
-"""What a single-address listener costs, against a direct listener of the same three nodes: `python measure_single_address.py [ROUNDS]`.
+"""What a single-address listener costs, against a direct listener of the same three nodes: `python -m measurements.single_address [ROUNDS]`.
 
 `one node` connects every client to node 1, as a port-forward does. `haproxy` connects them through HAProxy, whose own work then competes for the same
 processors. Each round measures all three in turn, so that a busy machine affects them alike. Prints one JSON line for each figure: the medians over

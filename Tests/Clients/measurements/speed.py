@@ -1,4 +1,4 @@
-"""Compares the program under test with another build, under the same loads: `python measure_speed.py BASELINE`.
+"""Compares the program under test with another build, under the same loads: `python -m measurements.speed BASELINE`.
 
 Each round starts a fresh cluster of each program, in alternating order, so that a busy machine affects both alike. A topic of 1,000 partitions is always
 present. The program under test generates the load for both. Prints one JSON line for each load: the medians over the rounds, and their ratios to the baseline.

@@ -1,4 +1,4 @@
-"""What TLS costs a node: `python measure_tls.py [WHAT...]`, with WHAT of fetch, requests, handshake, idle, reload, flood; all without.
+"""What TLS costs a node: `python -m measurements.tls [WHAT...]`, with WHAT of fetch, requests, handshake, idle, reload, flood; all without.
 
 Figures are the node's CPU time (user and system) and its anonymous memory, so that other work on the machine changes little. One JSON line each.
 """

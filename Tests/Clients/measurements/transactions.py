@@ -1,4 +1,4 @@
-"""A transaction on three nodes, compared with a bare append and fdatasync, on this disk and on slower ones: `python measure_transactions.py`.
+"""A transaction on three nodes, compared with a bare append and fdatasync, on this disk and on slower ones: `python -m measurements.transactions`.
 
 Where all nodes share a small machine with a quick disk, the time is that of its processors. With every sync made longer, the probe's too, the ratio comes near
 the number of syncs that a transaction waits for.

@@ -19,14 +19,14 @@ from harness.wire import Wire
 
 pytestmark = pytest.mark.computes
 
-HERE = pathlib.Path(__file__).parent
-TABLE = HERE / "principal_mapping.json"
+CLIENTS = pathlib.Path(__file__).parents[1]
+TABLE = CLIENTS / "principal_mapping.json"
 
 
 def kafka(rules: list[str], names: list[str]) -> list[dict]:
     """For each rule, the principals by the index of the names that match; null instead if Kafka throws for any name."""
     command = jvm.command("java")
-    command[-1] = str(HERE / "java/standalone/MapPrincipals.java")
+    command[-1] = str(CLIENTS / "java/standalone/MapPrincipals.java")
     cases = "".join(f"{rule.encode().hex()} {name.encode().hex()}\n" for rule in rules for name in names)
     done = subprocess.run(command, input=cases, capture_output=True, text=True, timeout=2 * DEADLINE)
     assert done.returncode == 0, done.stderr

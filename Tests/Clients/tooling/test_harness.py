@@ -60,7 +60,7 @@ def run_pytest(folder: Path, source: str, *arguments: str, ci: str = "") -> tupl
     done = subprocess.run(
         [sys.executable, "-m", "pytest", "-v", "-p", "harness.kinds", "-p", "harness.skips", *arguments],
         cwd=folder,
-        env={**os.environ, "CI": ci, "PYTHONPATH": str(Path(__file__).parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": ""},
+        env={**os.environ, "CI": ci, "PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": ""},
         capture_output=True,
         text=True,
     )

@@ -4,7 +4,7 @@ import Testing
 
 @testable import TransportSecurity
 
-/// Stores that `openssl` writes. Those of `keytool` are in Tests/Clients/test_kafka_images.py.
+/// Stores that `openssl` writes. Those of `keytool` are in Tests/Clients/deployment/test_kafka_images.py.
 @Suite struct PKCS12Tests {
     private let folder: CertificateFolder
 

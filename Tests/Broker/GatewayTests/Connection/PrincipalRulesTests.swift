@@ -57,7 +57,7 @@ struct PrincipalRulesTests {
         var rules: [Row]
     }
 
-    /// Tests/Clients/test_principal_mapping.py checks the table against Kafka's `SslPrincipalMapper`.
+    /// Tests/Clients/security/test_principal_mapping.py checks the table against Kafka's `SslPrincipalMapper`.
     @Test func everyRuleGivesWhatKafkaGives() throws {
         let file = URL(fileURLWithPath: #filePath).appending(path: "../../../../Clients/principal_mapping.json").standardized
         let table = try JSONDecoder().decode(Table.self, from: try Data(contentsOf: file))

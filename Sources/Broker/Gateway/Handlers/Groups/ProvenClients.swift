@@ -1,6 +1,6 @@
 import GroupCoordinator
 
-/// The client libraries that tolerate held heartbeats, as tested with the real libraries (`Tests/Clients/test_heartbeats.py`). Their
+/// The client libraries that tolerate held heartbeats, as tested with the real libraries (`test_heartbeats.py`). Their
 /// commits, joins and leaves never wait for a held heartbeat, and they do not time out. They use one connection for a member for as long as
 /// it stays open.
 ///
