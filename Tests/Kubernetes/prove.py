@@ -39,14 +39,14 @@ class Proof:
         self.passed = self.failed = 0
 
     def run(self) -> None:
-        for step in (self.install, self.secure):
+        for step in (self.install, self.secure, self.refuse_setting):
             self.check(step)
         with contextlib.closing(Clients(self.release, "app-load", self.config)) as clients:
             clients.report()
             for step in (self.restart, self.upgrade, self.drain, self.lose_volume, self.grow, self.refuse_to_shrink, self.shrink, self.roll_back):
                 self.check(step, clients, self.pause_max)
             self.check(self.kill_coordinator, clients)
-        for step in (self.revoke, self.start_cold):
+        for step in (self.shrink_by_two, self.revoke, self.start_cold):
             self.check(step)
 
     def check(self, step: Callable[[], None], clients: Clients | None = None, pause_max: float = TIMEOUT) -> None:
@@ -68,6 +68,20 @@ class Proof:
 
     def pod_ids(self) -> set[str]:
         return {pod["metadata"]["uid"] for pod in self.release.pods()}
+
+    def require_refusal(self, reason: str, **changes: object) -> None:
+        """The hook refuses the upgrade, and neither a pod nor a node changes."""
+        release = self.release
+
+        def state() -> object:
+            return self.pod_ids(), release.get("configmap", release.name), [(node["id"], node["state"]) for node in release.nodes()]
+
+        until("the cluster is healthy", release.nodes)
+        before = state()
+        with refused("pre-upgrade"):
+            release.apply(**changes)
+        log = release.kubectl("logs", f"job/{release.name}-prepare")
+        require(reason in log and before == state(), log)
 
     def install(self) -> None:
         """The defaults give three restricted pods with the racks of three zones, and TLS through every node"""
@@ -95,6 +109,10 @@ class Proof:
         self.round_trip("app-single", f"{host}:9096")
         with refused("TOPIC_AUTHORIZATION_FAILED"):
             release.kubectl("exec", release.pod(0), "--", "env", f"MARTLET_PASSWORD={password}", "martlet", "consume", "through-0", "--user", "app")
+
+    def refuse_setting(self) -> None:
+        """A misspelt setting is refused before any pod is replaced"""
+        self.require_refusal("num.partitons is not a known setting", config={"num.partitons": 6})
 
     def restart(self) -> None:
         """kubectl rollout restart"""
@@ -159,13 +177,9 @@ class Proof:
 
     def refuse_to_shrink(self) -> None:
         """Lowering replicas is refused while a topic needs the node"""
-        release, before = self.release, self.pod_ids()
-        release.martlet("topics", "create", "wide", "--replication-factor", "4")
-        with refused("pre-upgrade"):
-            release.apply(replicas=3)
-        log = release.kubectl("logs", f"job/{release.name}-prepare")
-        require("wide" in log and before == self.pod_ids(), log)
-        release.martlet("topics", "delete", "wide")
+        self.release.martlet("topics", "create", "wide", "--replication-factor", "4")
+        self.require_refusal("wide (4)", replicas=3)
+        self.release.martlet("topics", "delete", "wide")
 
     def shrink(self) -> None:
         """Lowering replicas decommissions the node"""
@@ -174,7 +188,7 @@ class Proof:
 
     def roll_back(self) -> None:
         """helm rollback brings the decommissioned node back"""
-        self.release.helm("rollback", "4", "--wait")  # The revision of grow.
+        self.release.helm("rollback", "5", "--wait")  # The revision of grow.
         self.release.values["replicas"] = 4
         self.require_fourth_node()
 
@@ -187,6 +201,14 @@ class Proof:
             release.kubectl("exec", pod, "--", "sh", "-c", "kill -KILL $(pidof martlet)")
         until("the container restarts", lambda: release.get("pod", pod)["status"]["containerStatuses"][0]["restartCount"])
         release.await_rollout()
+
+    def shrink_by_two(self) -> None:
+        """Lowering replicas by two decommissions both nodes or neither"""
+        self.release.apply(replicas=5)
+        self.refuse_to_shrink()
+        with refused("storage must remain"):
+            self.release.apply(replicas=3, storage={"size": "30Gi"})
+        self.shrink()
 
     def revoke(self) -> None:
         """A user that is removed from the values is deleted with its ACLs"""

@@ -1,14 +1,19 @@
 """What the Helm chart renders. scripts/test-kubernetes runs it on a real Kubernetes."""
 
 import json
+import os
+import pathlib
 import re
 import subprocess
+from collections.abc import Callable
 from typing import Any
 
 import pytest
 import yaml
 
+from harness.cluster import Cluster
 from harness.node import ROOT, binary
+from harness.waiting import until
 
 pytestmark = pytest.mark.computes(seconds=3)
 
@@ -80,3 +85,57 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
 def test_invalid_values_are_rejected(values: dict[str, object], complaint: str) -> None:
     done = helm_template(values)
     assert done.returncode != 0 and complaint in done.stderr
+
+
+@pytest.fixture
+def shell(tmp_path: pathlib.Path) -> Callable[..., subprocess.CompletedProcess[str]]:
+    """Runs a script of the chart with the given variables, and with the tested program as `martlet`."""
+    (tmp_path / "martlet").symlink_to(os.path.abspath(binary()))
+
+    def run(script: str, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
+        variables |= {"PATH": f"{tmp_path}:{os.environ['PATH']}", "TMPDIR": str(tmp_path)}
+        return subprocess.run(["bash", CHART / "files" / script, *arguments], env=variables, capture_output=True, text=True, timeout=120)
+
+    return run
+
+
+MOUNTS = [{"name": "extra", "mountPath": "/extra"}]
+
+
+@pytest.mark.parametrize(
+    ("values", "complaint"),
+    [
+        ({"auth": {"enabled": True}, "external": {"mode": "single", "host": "a"}}, ""),
+        ({"tieredStorage": {"url": "s3://records/a", "endpoint": "http://127.0.0.1:1", "credentials": "web-identity"}}, ""),
+        ({"config": {"num.partitons": 6}}, "did you mean"),
+        ({"config": {"num.partitions": "many"}}, "num.partitions=many"),
+        ({"config": {"listener.name.internal.tls.ca": "/extra/ca"}}, "mount the file"),
+        ({"config": {"listener.name.internal.tls.ca": "/extra/ca"}, "extraVolumeMounts": MOUNTS}, ""),
+        ({"config": {"listener.name.internal.tls.ca": "/extra/ca", "num.partitons": 6}, "extraVolumeMounts": MOUNTS}, "did you mean"),
+    ],
+)
+def test_the_hook_rejects_only_invalid_settings(shell: Callable, values: dict[str, object], complaint: str) -> None:
+    variables = render(**values)["Job/martlet-prepare"]["spec"]["template"]["spec"]["containers"][0]["env"]
+    done = shell("check-settings.sh", **{variable["name"]: variable["value"] for variable in variables if "value" in variable})
+    assert done.returncode == bool(complaint) and complaint in done.stderr, done.stderr
+
+
+def test_the_hook_checks_all_removals_together(shell: Callable, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(5, {"limits.groups.shards": 2}, start=False)
+    # As in the chart, ids begin at 0, and the first three nodes bootstrap the cluster.
+    addresses = [peer.partition("@")[2] for peer in cluster.peers.split(",")]
+    peers = ",".join(f"{number}@{addresses[number]}" for number in range(3))
+    for number, (node, rack) in enumerate(zip(cluster.nodes, "aabcc", strict=True)):
+        node.arguments = ["--node-id", str(number), "--peers", peers, "--peer-listen", addresses[number], "--set", f"broker.rack={rack}"]
+        node.launch()
+    for node in cluster.nodes:
+        node.wait_ready()
+
+    def refusal(replicas: int, before: int) -> str:
+        done = shell("check-removal.sh", str(before), REPLICAS=str(replicas), MARTLET_BOOTSTRAP=cluster.address)
+        return f"status {done.returncode}: {done.stderr}" if done.returncode else ""
+
+    until("the loss of a rack is refused", lambda: "racks would fall from 3 to 2" in refusal(3, 5))
+    subprocess.run([binary(), "topics", "create", "wide", "--replication-factor", "4", "--bootstrap", cluster.address], check=True)
+    until("the loss of a replica is refused", lambda: "replication factor of wide (4)" in refusal(3, 5))
+    until("a node that is gone already is no obstacle", lambda: not refusal(4, 6))

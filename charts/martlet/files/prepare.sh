@@ -1,11 +1,12 @@
 # shellcheck shell=bash
-# Runs before an upgrade or a rollback. The mounted ConfigMap still describes the running release, and the variables describe the next one.
+# Runs before an installation, an upgrade or a rollback. The mounted ConfigMap still describes the running release, and the variables describe the next one.
 # It contacts the cluster only if they differ, so that an upgrade can repair a cluster that is down.
 set -euf
+sh -c "$CHECK_SETTINGS"
 running=/etc/martlet/chart
-# Argo CD also runs this hook before the first installation.
 [ -e $running/replicas ] || exit 0
 before=$(cat $running/replicas)
+sh -c "$CHECK_REMOVAL" check-removal "$before"
 
 # Runs a command, which may fail only with the given text.
 tolerate() {
@@ -20,8 +21,15 @@ without() {
     done
 }
 
+# Add first: an invalid ACL must fail before any node is decommissioned, and replacing an ACL must interrupt no client.
+if [ -n "${MARTLET_USER:-}" ]; then
+    without "$ACLS" "$(cat $running/acls)" | while read -r acl; do martlet acls add $acl; done
+fi
+
 for id in $(seq $((before - 1)) -1 "$REPLICAS"); do
-    martlet cluster remove-node "$id"
+    martlet cluster remove-node "$id" && continue
+    echo "Any node after $id is decommissioned already. Repeat the upgrade to finish, or bring it back with martlet cluster add-node." >&2
+    exit 1
 done
 # A node that was decommissioned earlier does not become ready until it is admitted again.
 for id in $(seq "$before" $((REPLICAS - 1))); do
@@ -29,8 +37,6 @@ for id in $(seq "$before" $((REPLICAS - 1))); do
 done
 
 [ -n "${MARTLET_USER:-}" ] || exit 0
-# Add first, so that replacing an ACL interrupts no client.
-without "$ACLS" "$(cat $running/acls)" | while read -r acl; do martlet acls add $acl; done
 without "$(cat $running/acls)" "$ACLS" | while read -r acl; do tolerate 'no such ACL' martlet acls remove $acl; done
 for user in $(without "$(cat $running/users)" "$USERS"); do
     tolerate 'there is no user' martlet users delete "$user"

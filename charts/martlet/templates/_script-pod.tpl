@@ -3,7 +3,7 @@
 {{- $script := last . }}
 {{- with first . }}
 {{- $hasPasswords := and (eq $script "configure") .Values.auth.users }}
-{{- $isOptional := eq $script "prepare" }}
+{{- $isPrepare := eq $script "prepare" }}
 {{- include "martlet.pod" . }}
 restartPolicy: Never
 containers:
@@ -19,16 +19,30 @@ containers:
       - { name: USERS, value: {{ include "martlet.users" . | quote }} }
       - { name: ACLS, value: {{ include "martlet.acls" . | quote }} }
       {{- include "martlet.clientEnv" . | nindent 6 }}
+      {{- if $isPrepare }}
+      - { name: CHECK_SETTINGS, value: {{ .Files.Get "files/check-settings.sh" | quote }} }
+      - { name: CHECK_REMOVAL, value: {{ .Files.Get "files/check-removal.sh" | quote }} }
+      - { name: SETTINGS, value: {{ include "martlet.settings" . | quote }} }
+      - { name: HAS_EXTRA_VOLUMES, value: {{ empty .Values.extraVolumeMounts | not | quote }} }
+      {{- /* A setting may need one of these variables. Its source may not exist before the release does. */}}
+      {{- range deepCopy (.Values.extraEnv | default list) }}
+      {{- range pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}{{ $_ := set . "optional" true }}{{ end }}
+      {{- range pick (.valueFrom | default dict) "resourceFieldRef" }}{{ $_ := unset . "containerName" }}{{ end }}
+      - {{ toJson . }}
+      {{- end }}
+      {{- end }}
     resources: {{ toJson .Values.jobResources }}
     volumeMounts:
       - { name: chart, mountPath: /etc/martlet/chart }
       - { name: tls, mountPath: /etc/martlet/tls }
+      - { name: tmp, mountPath: /tmp }
       {{- if $hasPasswords }}
       - { name: passwords, mountPath: /etc/martlet/passwords }
       {{- end }}
 volumes:
-  - { name: chart, configMap: { name: {{ include "martlet.name" . }}, optional: {{ $isOptional }} } }
-  - { name: tls, secret: { secretName: {{ include "martlet.tlsSecret" . }}, items: [{ key: ca.crt, path: ca.crt }], optional: {{ $isOptional }} } }
+  - { name: tmp, emptyDir: {} }
+  - { name: chart, configMap: { name: {{ include "martlet.name" . }}, optional: {{ $isPrepare }} } }
+  - { name: tls, secret: { secretName: {{ include "martlet.tlsSecret" . }}, items: [{ key: ca.crt, path: ca.crt }], optional: {{ $isPrepare }} } }
   {{- if $hasPasswords }}
   - name: passwords
     projected:

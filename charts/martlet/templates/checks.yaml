@@ -41,3 +41,8 @@
     {{- end }}
   {{- end }}
 {{- end }}
+
+{{- /* Kubernetes would reject this only after the hook has decommissioned nodes. */}}
+{{- with dig "metadata" "annotations" "martlet/storage" "" $running }}
+  {{- if ne . (toJson $.Values.storage) }}{{ fail (printf "storage must remain %s: to grow the volumes, edit their claims" .) }}{{ end }}
+{{- end }}

@@ -1,9 +1,9 @@
-# If this Job fails, Helm changes nothing. It therefore never stops a node that still has replicas.
+# If this Job fails, Helm changes nothing. It therefore never stops a node that still has replicas, or restarts one with invalid settings.
 apiVersion: batch/v1
 kind: Job
 metadata: {{- include "martlet.metadata" (list . "-prepare") | nindent 2 }}
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:

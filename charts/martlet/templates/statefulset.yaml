@@ -3,6 +3,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
+  annotations: { martlet/storage: {{ toJson .Values.storage | quote }} }
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ .Values.replicas }}
