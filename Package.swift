@@ -96,6 +96,7 @@ let package = Package(
         module("Raft", ["Environment", bytes, algorithms]),
         module("Journal", ["Environment", "Raft", "CChecksums", bytes, algorithms]),
         module("RecordLog", ["Environment", "KafkaProtocol", "KafkaRecords", "CChecksums", bytes, algorithms]),
+        module("ArchiveFormat", ["Environment", "KafkaRecords", "RecordLog", "CChecksums", bytes, algorithms]),
         module("Replication", ["Environment", "Raft", "Journal", bytes, deque]),
         module("PeerProtocol", ["Environment", "KafkaProtocol", "Raft", "Replication", bytes]),
         module("Coordination", ["Environment", "KafkaProtocol", "Raft", "Replication", "CChecksums", bytes, deque]),
@@ -103,13 +104,15 @@ let package = Package(
             "ClusterMetadata",
             [
                 "Environment", "KafkaProtocol", "Authentication", "Authorization", "Quotas", "Raft", "RecordLog", "Replication",
-                "Coordination", "CChecksums", bytes, hashTrees, deque,
+                "Coordination", "CChecksums", "ArchiveFormat", bytes, hashTrees, deque,
             ]),
         module(
             "GroupCoordinator",
             ["Environment", "KafkaProtocol", "KafkaMessages", "Replication", "Coordination", "GroupAssignment", bytes, deque, algorithms]),
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
-        module("Storage", ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", bytes, deque, algorithms]),
+        module(
+            "Storage",
+            ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", bytes, deque, algorithms]),
         module(
             "PeerCalls",
             [
@@ -119,11 +122,17 @@ let package = Package(
 
         // The node and its clients
         module(
+            "TieredStorage",
+            [
+                "Environment", "KafkaMessages", "KafkaRecords", "Raft", "RecordLog", "ArchiveFormat", "Replication", "Storage", bytes,
+                deque, algorithms,
+            ]),
+        module(
             "Gateway",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "RecordLog", "PeerCalls", "CPCRE2", logging, bytes, deque,
+                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
@@ -159,7 +168,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -173,7 +182,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "KafkaMessages", "KafkaRecords", bytes,
+                "KafkaMessages", "KafkaRecords", "ArchiveFormat", bytes,
             ]),
         module(
             "KafkaClient",
@@ -198,7 +207,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                "NameResolution", nioHTTP1,
+                "NameResolution", "ArchiveFormat", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
@@ -213,7 +222,7 @@ let package = Package(
             [
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", bytes, logging, metrics, nioPosix,
+                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         executable(
             "martlet",
@@ -221,7 +230,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node",
+                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -251,7 +260,9 @@ let package = Package(
             "KafkaProtocolTests",
             ["Environment", "KafkaProtocol", "KafkaMessages", "SchemaModel", "schema-compiler", bytes], exclude: ["Vectors"]),
         tests("KafkaRecordsTests", ["KafkaRecords", "CChecksums", bytes]),
-        tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", bytes]),
+        tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", "ArchiveFormat", bytes]),
+        tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
+        tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
         tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
         tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
@@ -271,7 +282,8 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls", bytes,
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls",
+                "ArchiveFormat", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -294,7 +306,8 @@ let package = Package(
             "SimulatorTests",
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", bytes,
+                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
+                "TieredStorage", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
@@ -317,8 +330,11 @@ let layers: KeyValuePairs<String, [String]> = [
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
-    "State": ["RecordLog", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator", "TransactionCoordinator"],
-    "Broker": ["ClusterHealth", "PeerCalls", "Gateway", "AdminHandlers", "Node"],
+    "State": [
+        "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
+        "TransactionCoordinator",
+    ],
+    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node"],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -342,7 +358,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "AdminHandlers",
-    "PeerCalls", "GroupAssignment", "RecordFormats",
+    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

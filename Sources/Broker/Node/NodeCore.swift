@@ -3,6 +3,7 @@ package import Environment
 package import Gateway
 package import Replication
 package import Storage
+import TieredStorage
 
 /// One core of a node: its Raft groups, its partitions, its connections, and the services that work on them. Confined to its core.
 package final class NodeCore: CoreBody {
@@ -161,7 +162,7 @@ package final class NodeCore: CoreBody {
 extension CoreContext {
     /// Creates the parts of a core, with no Raft groups and no connections.
     fileprivate init(_ index: Int, of node: Node) {
-        let engine = EmbeddedEngine()
+        let engine = EmbeddedEngine(archiver: PartitionArchiver.self)
         let replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,

@@ -1,16 +1,19 @@
 package import Environment
-import NIOCore
-import Raft
 import RecordLog
 import Replication
+package import Storage
 
 /// Decides which job a partition's leader runs next on the object store, and passes it to the part that does it.
 ///
 /// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the
 /// old one.
-package final class PartitionArchiver {
+package final class PartitionArchiver: PartitionArchiving {
     package struct Job {
-        enum Kind { case restore, manifest, refill, upload, tidy, compact, merge }
+        enum Kind {
+            case restore, manifest, refill, compact, merge
+            case upload(overwrites: Bool)
+            case tidy(RemovalFence)
+        }
 
         let kind: Kind
         /// Jobs with a higher number run first.
@@ -22,11 +25,14 @@ package final class PartitionArchiver {
     /// How far a partition is with a flush.
     package enum FlushState { case done, waiting, failing }
 
+    /// Whether the leader has found that the store has what the partition has logged as archived.
+    private enum StoreCheck { case pending, refilling, passed }
+
     /// The time between two calls of ``nextJob(at:_:)`` for an idle partition.
     package static let interval: Duration = .seconds(1)
-    static let withoutArchive = "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
 
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger = ObjectLedger()
     private let generations = ObjectGenerations()
     private let uploads: ArchiveUploads
     private let manifest: ManifestUpdater
@@ -35,6 +41,8 @@ package final class PartitionArchiver {
     private let merger: ArchiveMerger
     private lazy var restorer = PartitionRestorer(partition)
     package let compactor: ArchiveCompactor
+    package let audit: ObjectAudit
+    private var storeCheck = StoreCheck.pending
     /// A restore, a refill, a step of a compaction or a merge is running. Each changes the list of objects, so they exclude each other.
     private var isRewriting = false
     /// Of the restore.
@@ -43,33 +51,52 @@ package final class PartitionArchiver {
     /// The latest flush that the partition takes part in, and the offset that it has to reach.
     private var flushing = (serial: 0, end: Int64(0))
 
-    init(_ partition: PartitionState, aborts: AbortIndexer) {
+    package init(_ partition: ArchiveSource) {
         self.partition = partition
-        refiller = ArchiveRefiller(partition)
-        manifest = ManifestUpdater(partition, refiller: refiller)
-        tidier = ArchiveTidier(partition, manifest: manifest)
-        uploads = ArchiveUploads(partition, aborts: aborts, generations: generations)
-        merger = ArchiveMerger(partition)
-        compactor = ArchiveCompactor(partition)
+        audit = ObjectAudit(partition)
+        refiller = ArchiveRefiller(partition, ledger: ledger, audit: audit)
+        manifest = ManifestUpdater(partition, ledger: ledger, refiller: refiller)
+        tidier = ArchiveTidier(partition, ledger: ledger, manifest: manifest)
+        uploads = ArchiveUploads(partition, ledger: ledger, generations: generations)
+        merger = ArchiveMerger(partition, ledger: ledger)
+        compactor = ArchiveCompactor(partition, ledger: ledger)
+    }
+
+    package func handle(_ event: ArchiveEvent) {
+        switch event {
+        case .leadershipBegan: ledger.requestListing()
+        case .objectsDeleted(let objects):
+            ledger.noteObsolete(objects)
+            if partition.settings.archive == nil { ledger.requestListing() }
+        case .objectsReplaced(let objects, let segment):
+            ledger.noteObsolete(objects)
+            manifest.noteRewritten(segment.baseOffset..<segment.endOffset)
+        case .archiveLeft(let objects):
+            ledger.noteObsolete(objects)
+            ledger.leaveArchive()
+            manifest.noteRewritten(0..<Int64.max)
+            compactor.cancel()
+        case .readMissed(let object): audit.noteMissedByRead(object)
+        case .compactionDisabled: compactor.cancel()
+        }
     }
 
     // MARK: - Status
 
-    var report: ArchiveReport {
-        let archive = partition.image.archive
-        var report = ArchiveReport(bytes: archive.byteCount, objects: archive.segments.count, waitingBytes: 0, trouble: trouble)
+    package var report: ArchiveReport {
+        var report = ArchiveReport(partition.archive, trouble: trouble)
         guard partition.uploadsRecords else { return report }
         report.waitingBytes = partition.log.byteCount(from: partition.archiveEnd) + manifest.unlistedBytes
-        if let since = partition.unarchived.since(manifestEnd ?? partition.archiveEnd) {
+        if let since = partition.waitingSince(manifestEnd ?? partition.archiveEnd) {
             report.oldestWaiting = partition.environment.clock.now - since
         }
         return report
     }
 
     private var trouble: String? {
-        guard partition.environment.archive != nil else { return Self.withoutArchive }
+        guard partition.environment.archive != nil else { return ArchiveReport.withoutArchive }
         let background = compactor.backoff.trouble ?? tidier.backoff.trouble ?? merger.backoff.trouble
-        return uploadTrouble ?? partition.leadership?.missingObjects ?? background
+        return uploadTrouble ?? audit.trouble ?? background
     }
 
     /// Why records do not reach the archive.
@@ -80,6 +107,19 @@ package final class PartitionArchiver {
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
+
+    package var mayHaveLeftovers: Bool { ledger.needsListing }
+
+    /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
+    package var ownsObjects: Bool { partition.mayChangeArchive }
+
+    /// The refiller is about to upload absent objects again, so an audit would report them too early.
+    package var isRefilling: Bool { storeCheck == .refilling }
+
+    package func permitsLocalDeletion(isPressed: Bool) -> Bool {
+        // A full disk does not wait for a store that is down.
+        !partition.usesManifest || storeCheck == .passed || isPressed && storeCheck == .pending
+    }
 
     // MARK: - Flushing
 
@@ -96,7 +136,7 @@ package final class PartitionArchiver {
             manifest.retryNow()
         }
         // The response to the flush must already have the report of absent objects.
-        let isReported = partition.leadership.map { $0.absentObjects.isEmpty || $0.missingObjects != nil } ?? true
+        let isReported = !audit.hasAbsentObjects || audit.trouble != nil
         if let manifestEnd, manifestEnd >= flushing.end, isReported { return .done }
         return uploadTrouble == nil && partition.environment.archive != nil ? .waiting : .failing
     }
@@ -105,21 +145,29 @@ package final class PartitionArchiver {
 
     /// The most urgent job that is due. Several jobs of a partition may run at the same time.
     package func nextJob(at now: Instant, _ access: ArchiveAccess) -> Job? {
-        guard partition.isLeading, partition.replica.featureLevel >= FeatureLevel.archive else { return nil }
+        guard let epoch = partition.leaderEpoch, partition.replica.featureLevel >= FeatureLevel.archive else { return nil }
         if partition.isToBeRestored { return isRewriting || now < backoff.pausedUntil ? nil : Job(kind: .restore, urgency: .max) }
         guard partition.mayChangeArchive else { return nil }
         obstacle = access.obstacle
-        if partition.usesManifest, let scope = access.scope { manifest.aim(at: scope, in: access.store) }
-        partition.leadership?.archiveCheck = !refiller.isIdle ? .refilling : manifestEnd == nil ? .pending : .passed
-        guard partition.usesManifest ? access.scope != nil : !access.isBarred, tidier.prepare(isRewriting: isRewriting) else { return nil }
+        guard partition.usesManifest else {
+            storeCheck = .passed
+            let jobs = JobsWithoutManifest(uploads: uploads, tidier: tidier, compactor: compactor)
+            return jobs.next(at: now, access, epoch: epoch, isRewriting: isRewriting)
+        }
+        if let scope = access.scope { manifest.aim(at: scope, in: access.store) }
+        storeCheck = !refiller.isIdle ? .refilling : manifestEnd == nil ? .pending : .passed
+        guard access.scope != nil, tidier.prepare(epoch: epoch, isRewriting: isRewriting) else { return nil }
         let bytes = 2 * Int64(partition.limits.archive.objectBytesMax)
         if manifest.isDue(at: now, isSettled: uploads.isIdle && !compactor.isRunning) { return Job(kind: .manifest, urgency: .max - 1) }
         if !isRewriting, refiller.isDue(at: now) { return Job(kind: .refill, urgency: refiller.waitingBytes, bytes: bytes) }
-        guard !partition.usesManifest || manifest.permitsUploads else { return nil }
+        guard manifest.permitsUploads else { return nil }
         if let job = uploads.nextJob(at: now) { return job }
-        if tidier.isDue(at: now, isSettled: uploads.isIdle && !isRewriting) { return Job(kind: .tidy, urgency: 0) }
+        let isSettled = uploads.isIdle && !isRewriting && manifest.isCurrent
+        if let written = manifest.written, tidier.isDue(at: now, through: written.extent.removals, isSettled: isSettled) {
+            return Job(kind: .tidy(.after(written, in: access.store)), urgency: 0)
+        }
         guard !isRewriting, manifestEnd != nil else { return nil }
-        if compactor.isRunning { return now >= compactor.backoff.pausedUntil ? Job(kind: .compact, urgency: 0, bytes: bytes) : nil }
+        if compactor.isRunning { return compactor.nextJob(at: now) }
         return merger.isDue(at: now) ? Job(kind: .merge, urgency: -1, bytes: bytes) : nil
     }
 
@@ -128,10 +176,8 @@ package final class PartitionArchiver {
     ///   - progress: called on this core if the partition may have another job although this one is still running.
     ///   - done: called on this core when the job has succeeded or failed.
     package func run(_ job: Job, _ access: ArchiveAccess, progress: @escaping () -> Void, done: @escaping () -> Void) {
-        guard let epoch = partition.leadership?.epoch else { return done() }
+        guard let epoch = partition.leaderEpoch else { return done() }
         let store = access.store
-        // A cluster at an older feature level has no manifest, and cannot become the owner.
-        let owned = partition.usesManifest ? store : nil
         func rewriting() -> () -> Void {
             isRewriting = true
             return { [self] in
@@ -143,8 +189,8 @@ package final class PartitionArchiver {
         case .restore: restore(from: access.store.base, epoch, rewriting())
         case .manifest: manifest.write(epoch: epoch, done: done)
         case .refill: refiller.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
-        case .upload: uploads.start(to: store, owned, epoch: epoch, progress: progress, done: done)
-        case .tidy: tidier.run(in: access.store, epoch: epoch, done: done)
+        case .upload(let overwrites): uploads.start(to: store, overwrites: overwrites, epoch: epoch, progress: progress, done: done)
+        case .tidy(let fence): tidier.run(in: store.base, fence, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .merge: merger.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         }
@@ -170,18 +216,10 @@ final class ObjectGenerations {
     }
 }
 
-extension PartitionState {
-    /// Whether the cluster keeps a manifest in the archive, and checks that it is the archive's owner.
-    var usesManifest: Bool { !isRemoved && replica.featureLevel >= FeatureLevel.archiveManifest }
+extension Partition {
+    /// nil if the partition does not use tiered storage.
+    package var archiver: PartitionArchiver? { archiving as? PartitionArchiver }
 
-    /// Whether the objects under the partition's prefix are its own. Until a restore has finished, they are the earlier topic's.
-    var mayChangeArchive: Bool {
-        switch settings.objects {
-        case .own: true
-        case .adopted: image.archive.isRestored
-        case .borrowed: false
-        }
-    }
-
-    var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
+    /// As ``archiver``, but also nil unless this replica leads.
+    package var leadingArchiver: PartitionArchiver? { isLeading ? archiver : nil }
 }

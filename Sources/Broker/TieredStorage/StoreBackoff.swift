@@ -1,4 +1,5 @@
 import Environment
+import Storage
 
 /// The pause before the next attempt, which doubles with each failure in a row.
 package struct RetryPause: Sendable {
@@ -32,7 +33,7 @@ struct StoreBackoff {
     mutating func failed(_ why: String, at now: Instant) { (trouble, pausedUntil) = (why, now + pause.failed()) }
 
     /// As ``failed(_:at:)``, and logs the cause unless it is the same as last time.
-    mutating func failed(_ why: String, in partition: PartitionState) {
+    mutating func failed(_ why: String, in partition: ArchiveSource) {
         if trouble != why { partition.environment.log(.warning, "\(partition.name) cannot be archived: \(why)") }
         failed(why, at: partition.environment.clock.now)
     }

@@ -6,6 +6,7 @@ import Node
 import PeerCalls
 import Replication
 import Synchronization
+import TieredStorage
 
 /// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
 struct FinalFlush {

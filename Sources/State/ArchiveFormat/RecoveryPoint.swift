@@ -1,5 +1,6 @@
 package import Environment
 package import NIOCore
+import RecordLog
 
 /// A state of a cluster from which applications can continue, and whose records are all in the archive.
 ///

@@ -52,6 +52,6 @@ extension RecordLogError: CustomStringConvertible {
 
 /// Runs disk operations, and wraps their errors in ``RecordLogError/disk(_:)``.
 @inline(__always)
-func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(RecordLogError) -> Value {
+package func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(RecordLogError) -> Value {
     do { return try body() } catch { throw .disk(error) }
 }

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import KafkaRecords
 import NIOCore
@@ -5,6 +6,7 @@ import RecordLog
 import Testing
 
 @testable import Storage
+@testable import TieredStorage
 
 @Suite("Compaction in the archive")
 struct ArchiveCleaningTests {

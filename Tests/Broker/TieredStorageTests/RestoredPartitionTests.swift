@@ -1,11 +1,13 @@
 import Environment
 import KafkaRecords
 import NIOCore
+import RecordLog
 import Synchronization
 import Testing
 
-@testable import RecordLog
+@testable import ArchiveFormat
 @testable import Storage
+@testable import TieredStorage
 
 /// What a cluster makes of a partition that an earlier one has archived.
 @Suite struct RestoredPartitionTests {

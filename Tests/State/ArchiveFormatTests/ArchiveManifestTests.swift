@@ -1,9 +1,10 @@
 import Environment
 import NIOCore
+import RecordLog
 import Synchronization
 import Testing
 
-@testable import RecordLog
+@testable import ArchiveFormat
 
 /// A store that cannot list, and counts what is written.
 private final class UnlistedStore: ObjectStore {

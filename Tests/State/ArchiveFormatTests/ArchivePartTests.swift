@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import NIOCore
 import RecordLog
@@ -30,7 +31,7 @@ struct ArchivePartTests {
     /// Batches of random sizes with one record each. Only the even offsets exist, as after a compaction.
     private func makeObject(_ random: inout SeededRandom) throws -> (ArchiveObject, [LogBatch]) {
         let batches = try (0..<40).map {
-            try TestBatch(at: 2 * Int64($0), timestamps: [1000], valueBytes: Int.random(in: 1...3000, using: &random)).log
+            try batch(at: 2 * Int64($0), valueBytes: Int.random(in: 1...3000, using: &random))
         }
         let place = ArchivePlace(topic: "orders", topicID: "p1qBoWVMTOCM44HjcSaqsg", partition: 0)
         return (try ArchiveObject(batches.bytes, of: place, ArchivedTopic(), epoch: 1, compacted: (0, 1)), batches)

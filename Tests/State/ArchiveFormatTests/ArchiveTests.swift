@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import NIOCore
 import RecordLog
@@ -15,10 +16,10 @@ struct ArchiveTests {
     }
 
     @Test func saysWhatItIs() throws {
-        let fixture = try LogFixture(.small(segmentBytes: 300))
-        let batches = try TestBatch.row(from: 0, count: 20)
-        try fixture.log.append(batches)
-        let object = try object(from: 5, of: fixture.log)
+        let log = try emptyLog(segmentBytes: 300)
+        let batches = try (0..<20).map { try batch(at: $0) }
+        try log.append(batches)
+        let object = try object(from: 5, of: log)
         #expect(object.batches == Array(batches[5...]).bytes)
         let size = Int64(Array(batches[5...]).bytes.readableBytes)
         #expect(object.segment == ArchivedSegment(baseOffset: 5, endOffset: 20, size: size, maxTimestamp: 1019, epoch: 7))
@@ -35,16 +36,15 @@ struct ArchiveTests {
     @Test func followsTheOneBefore() throws {
         var random = SeededRandom(seed: 1)
         for _ in 0..<50 {
-            let fixture = try LogFixture(.small(segmentBytes: Int64.random(in: 100...1000, using: &random)))
+            let log = try emptyLog(segmentBytes: Int64.random(in: 100...1000, using: &random))
             var batches: [LogBatch] = []
             for offset in 0..<30 as Range<Int64> {
-                batches.append(
-                    try TestBatch(at: offset, timestamps: [1000], valueBytes: Int.random(in: 1...400, using: &random), index: 1).log)
+                batches.append(try batch(at: offset, valueBytes: Int.random(in: 1...400, using: &random)))
             }
-            try fixture.log.append(batches)
+            try log.append(batches)
             var (all, next) = (ByteBuffer(), Int64(0))
             while next < 30 {
-                let piece = try object(from: next, of: fixture.log, bytesMax: Int.random(in: 1...1500, using: &random))
+                let piece = try object(from: next, of: log, bytesMax: Int.random(in: 1...1500, using: &random))
                 #expect(piece.segment.baseOffset == next)
                 all.writeImmutableBuffer(piece.batches)
                 next = piece.segment.endOffset
@@ -54,9 +54,9 @@ struct ArchiveTests {
     }
 
     @Test func isNotTakenIfItWasDamaged() throws {
-        let fixture = try LogFixture()
-        try fixture.log.append(TestBatch.row(from: 0, count: 5))
-        let content = try object(from: 0, of: fixture.log).content
+        let log = try emptyLog()
+        try log.append((0..<5).map { try batch(at: $0) })
+        let content = try object(from: 0, of: log).content
         #expect(throws: ArchiveObjectError.self) { try ArchiveObject(ByteBuffer()) }
         for position in 0..<content.readableBytes {
             var damaged = ByteBuffer(bytes: content.readableBytesView)
@@ -83,11 +83,11 @@ struct ArchiveTests {
 
     /// Cold records are read like those of any segment.
     @Test func isReadFromItsCopy() throws {
-        let fixture = try LogFixture()
-        let batches = try TestBatch.row(from: 0, count: 50)
-        try fixture.log.append(batches)
+        let log = try emptyLog()
+        let batches = try (0..<50).map { try batch(at: $0) }
+        try log.append(batches)
         let disk = SimulatedDisk(seed: 1)
-        let part = try ArchivePart(object(from: 10, of: fixture.log))
+        let part = try ArchivePart(object(from: 10, of: log))
         let copy = try ColdCopy(part, on: disk, as: "copy", freeBytesMin: 0)
         #expect(copy.isWhole && copy.offsets == 10..<50)
         var search = ColdSegment(copy, in: try disk.open("copy", .read), of: disk).search(startOffset: 0, batchBytesMax: 1 << 20)

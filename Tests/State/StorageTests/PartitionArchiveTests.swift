@@ -1,5 +1,5 @@
+import ArchiveFormat
 import NIOCore
-import RecordLog
 import Testing
 
 @testable import Storage

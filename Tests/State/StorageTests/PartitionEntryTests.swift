@@ -1,3 +1,4 @@
+import ArchiveFormat
 import NIOCore
 import RecordLog
 import Testing

@@ -5,6 +5,7 @@ package import PeerCalls
 package import Quotas
 package import Replication
 package import Synchronization
+package import TieredStorage
 
 /// The state that all cores of a node's gateway share. Each property is immutable or synchronizes itself.
 package final class GatewayShared: Sendable {
@@ -82,7 +83,7 @@ package final class GatewayShared: Sendable {
         self.quotas = QuotaMeter(saved: Self.quotaWindow(staticConfigs))
         self.refusals = Refusals(isTrial: authorization?.isTrial ?? false)
         self.health = health
-        self.archive = ArchiveStanding(environment, limits: limits.archive, mutant: mutant)
+        self.archive = ArchiveStanding(environment, limits: limits.archive)
         self.mutant = mutant
         self.memory = RecordMemory(limits)
         self.validationWorkers = FairWorkers(environment.validationLanes)

@@ -1,7 +1,8 @@
+import ArchiveFormat
 import Environment
 import Gateway
-import RecordLog
 import Storage
+import TieredStorage
 
 /// Checks that the objects of the partitions that this core leads are still in the store, and reports those that are not.
 ///
@@ -33,27 +34,29 @@ final class ArchiveAuditor: CoreService {
         next = now + Self.interval
         // In an archive that the cluster does not own, objects are expected to go, and ``ArchiveOwnerWatch`` has the remedy.
         let isBarred = store.standing.isBarred
-        let wanted = context.engine.archivedPartitions { !isBarred && (isDue($0, at: now) || $0.recovery.hasAbsentObjects) }
+        let wanted = context.engine.archivedPartitions {
+            !isBarred && (isDue($0, at: now) || $0.leadingArchiver?.audit.hasAbsentObjects == true)
+        }
         report(wanted)
         startNext(of: wanted[...], in: store.base)
         return next
     }
 
     private func isDue(_ partition: Partition, at now: Instant) -> Bool {
-        let recovery = partition.recovery
-        guard partition.isLeading, !recovery.isRefilling else { return false }
-        let last = recovery.lastAudit(at: now)
-        let pause = recovery.hasAbsentObjects && last.isComplete ? Self.missingPause : last.isComplete ? auditInterval : Self.firstPause
-        return recovery.hasMissedReads || now - last.at >= min(pause, auditInterval)
+        guard let archiver = partition.leadingArchiver, !archiver.isRefilling else { return false }
+        let audit = archiver.audit
+        let last = audit.lastAudit(at: now)
+        let pause = audit.hasAbsentObjects && last.isComplete ? Self.missingPause : last.isComplete ? auditInterval : Self.firstPause
+        return audit.hasMissedReads || now - last.at >= min(pause, auditInterval)
     }
 
     /// Audits the partitions that are due, one after another.
     private func startNext(of partitions: ArraySlice<Partition>, in store: any ObjectStore) {
         let now = context.environment.clock.now
         let rest = partitions.drop { !isDue($0, at: now) }
-        guard !isRunning, let partition = rest.first else { return }
-        let (group, place, objects) = (partition.group, partition.settings.place, partition.recovery.objects)
-        let suspects = partition.recovery.takeSuspects()
+        guard !isRunning, let partition = rest.first, let audit = partition.leadingArchiver?.audit else { return }
+        let (group, place, objects) = (partition.group, partition.settings.place, audit.objects)
+        let suspects = audit.takeSuspects()
         let later = rest.dropFirst().prefix(Self.lookAhead).map(\.group)
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Result<[ArchivedName], any Error> in
@@ -71,17 +74,17 @@ final class ArchiveAuditor: CoreService {
     }
 
     private func note(_ result: Result<[ArchivedName], any Error>, of group: RaftGroupID, _ place: ArchivePlace) {
-        let (now, recovery) = (context.environment.clock.now, context.engine.partition(group)?.recovery)
+        let (now, audit) = (context.environment.clock.now, context.engine.partition(group)?.leadingArchiver?.audit)
         switch result {
-        case .success(let missing): recovery?.noteAudit(absent: missing, at: now)
+        case .success(let missing): audit?.noteAudit(absent: missing, at: now)
         case .failure(let error):
             context.environment.log(.warning, "cannot check that the objects under \(place.prefix) exist: \(error)")
-            recovery?.noteAudit(absent: nil, at: now)
+            audit?.noteAudit(absent: nil, at: now)
         }
     }
 
     private func report(_ partitions: [Partition]) {
-        let texts = partitions.compactMap { $0.recovery.reportAbsentObjects() }
+        let texts = partitions.compactMap { $0.leadingArchiver?.audit.reportAbsentObjects() }
         let text = texts.first.map { $0 + (texts.count > 1 ? ", and \(texts.count - 1) more partitions lack objects" : "") }
         guard text != reported else { return }
         reported = text

@@ -1,9 +1,10 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// Keeps the `ArchiveMark`, which tells the archive's owner from a copy of it. Runs on the home core.
 ///

@@ -1,10 +1,11 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// Finds out whether this node's cluster owns the archive, and tells the operator if it does not. Runs on the home core.
 ///

@@ -2,20 +2,11 @@ import ClusterMetadata
 import DequeModule
 import Environment
 import Gateway
-import RecordLog
 import Storage
+import TieredStorage
 
 /// Runs the tiered storage jobs of the partitions that this core leads, a few at a time and the most urgent first.
 final class ArchiveUploader: CoreService {
-    /// The removal of the first of ``deleted``.
-    private enum Removal {
-        case allowed(from: Instant)
-        case running
-    }
-
-    /// The wait after a failed attempt to remove objects.
-    private static let removalBackoff: Duration = .seconds(60)
-
     private let context: CoreContext
     private let features: PartitionFeatures
     private let participant: Int
@@ -25,12 +16,11 @@ final class ArchiveUploader: CoreService {
     /// The partitions that may have a job. Each round sorts it anew.
     private var queue = Deque<RaftGroupID>()
     private var running = (jobs: 0, bytes: Int64(0))
-    /// Deleted partitions whose objects are still in the archive. Only below `FeatureLevel.archiveManifest`.
-    private var deleted: [ArchivePlace] = []
-    private var removal = Removal.allowed(from: .origin)
+    let sweeper: SweeperWithoutManifest
 
     init(_ context: CoreContext, features: PartitionFeatures) {
         self.context = context
+        sweeper = SweeperWithoutManifest(context)
         self.features = features
         participant = context.node.gateway.archive.flushes.addParticipant()
     }
@@ -38,7 +28,7 @@ final class ArchiveUploader: CoreService {
     func turn(at now: Instant) -> Instant? {
         let serial = context.node.gateway.archive.flushes.serial(at: now)
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
-        guard features.usesArchive || !deleted.isEmpty else { return nil }
+        guard features.usesArchive || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
         if !queue.isEmpty, running.jobs < context.node.configuration.limits.archive.uploadsMax { startJobs(at: now) }
         return nextRound
@@ -57,7 +47,7 @@ final class ArchiveUploader: CoreService {
         features.usesArchive = !archived.isEmpty
         for partition in archived { partition.noteUnarchived(at: now) }
         if let access {
-            removeNextDeleted(from: access.store, at: now)
+            sweeper.removeNextDeleted(from: access.store, at: now)
             enqueue(archived, at: now, access)
         }
         let reports = archived.filter(\.isLeading).compactMap { partition in
@@ -113,41 +103,5 @@ final class ArchiveUploader: CoreService {
         }
         context.node.gateway.archive.flushes.note(progress, serial: serial, from: participant)
         if let access, progress.flushed.count < led.count { enqueue(led, at: now, access) }
-    }
-
-    // MARK: - Deleted partitions of a cluster without a manifest
-
-    /// Schedules the removal of a deleted partition's objects. Every replica does this, because any node may fail before it has finished.
-    /// With a manifest, the controller does it instead (``DeletedTopicSweeper``).
-    func removeObjects(of partition: Partition) {
-        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.ownsArchive else { return }
-        deleted.append(partition.settings.place)
-    }
-
-    private func removeNextDeleted(from store: OwnedArchive, at now: Instant) {
-        guard case .allowed(let start) = removal, now >= start, let place = deleted.first else { return }
-        removal = .running
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> ObjectStoreError? in
-            do throws(ObjectStoreError) {
-                let names = try store.names(place.prefix).filter { place.parts(of: $0) != nil }
-                try store.confirmNoOtherOwner()
-                try store.base.removeAll(names)
-                return nil
-            } catch {
-                return error
-            }
-        } done: { [weak self] (failure: ObjectStoreError?) in
-            guard let self else { return }
-            let now = context.environment.clock.now
-            if let failure {
-                context.environment.log(
-                    .warning, "cannot remove \(place.prefix) of a deleted topic from the archive, will retry: \(failure)")
-                removal = .allowed(from: now + Self.removalBackoff)
-            } else {
-                deleted.removeFirst()
-                removal = .allowed(from: .origin)
-                removeNextDeleted(from: store, at: now)
-            }
-        }
     }
 }

@@ -1,11 +1,12 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
 import Raft
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// On the controller, claims an archive that has no owner, and keeps the cluster's part of the manifest up to date. Runs on the home core.
 ///

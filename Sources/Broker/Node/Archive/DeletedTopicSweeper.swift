@@ -1,8 +1,9 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
-import RecordLog
 import Storage
+import TieredStorage
 
 /// Deletes the objects of the topics that the manifest lists as deleted, one topic at a time. Lasts for one term of the controller.
 ///
@@ -56,8 +57,7 @@ final class DeletedTopicSweeper {
         }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
         let (store, epoch, topic, partitions) = (store, ownerEpoch, next.topic, next.isSweptOnce ? 0 : next.topic.partitions)
-        let configuration = context.node.configuration
-        let keep = configuration.mutant == .inheritedObjectsDeletedAtOnce ? .zero : configuration.limits.archive.keepInherited
+        let keep = context.node.configuration.limits.archive.keepInherited
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Sweep in
             do {

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Coordination
 import Environment
@@ -5,9 +6,9 @@ import Gateway
 import GroupCoordinator
 import NIOCore
 import Raft
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
 /// its content changes. Each shard's `OffsetFileIndex` records which files should exist, and an audit writes missing ones again.

@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
-import RecordLog
 import Replication
 
 /// Writes the `OwnerHeartbeat` while this node is the controller of the archive's owner. Runs on the home core.

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
@@ -5,7 +6,6 @@ import KafkaProtocol
 import NIOCore
 import PeerCalls
 import Raft
-import RecordLog
 import Replication
 
 /// One attempt of the controller to take a recovery point and to publish it. Dropping the object cancels it.

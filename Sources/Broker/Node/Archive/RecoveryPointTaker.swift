@@ -1,10 +1,11 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import Raft
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// Decides when the controller takes a recovery point: when it has become the controller, once per `delay-max`, and for each flush. Runs on
 /// the home core.

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Coordination
 import Environment
 import Gateway
@@ -5,9 +6,9 @@ import GroupCoordinator
 import NIOCore
 import PeerCalls
 import Raft
-import RecordLog
 import Replication
 import Storage
+import TieredStorage
 import TransactionCoordinator
 
 /// Runs the steps of a recovery point on the Raft groups that a core leads. ``RecoveryAttempt`` sends them.
@@ -40,7 +41,9 @@ final class RecoverySteps: CoreService {
         case .confirmLeadership: confirmLeadership(marks, done)
         case .upload: done(marks.compactMap(upload))
         case .notePublished:
-            for mark in marks { context.engine.partition(mark.group)?.recovery.notePublished(stableOffset: mark.stableOffset) }
+            for mark in marks {
+                context.engine.partition(mark.group)?.leadingArchiver?.compactor.noteRecoveryPoint(stableOffset: mark.stableOffset)
+            }
             done(marks)
         }
     }
@@ -78,8 +81,9 @@ final class RecoverySteps: CoreService {
     }
 
     private func captureEnds(of group: RaftGroupID) -> RecoveryMark? {
-        guard let partition = context.engine.partition(group), let ends = partition.recovery.ends else { return nil }
-        return RecoveryMark(group: group, term: partition.replica.term.rawValue, value: ends.highWatermark, stableOffset: ends.stableOffset)
+        guard let partition = context.engine.partition(group), partition.isLeading, !partition.isToBeRestored else { return nil }
+        return RecoveryMark(
+            group: group, term: partition.replica.term.rawValue, value: partition.highWatermark, stableOffset: partition.lastStableOffset)
     }
 
     private func confirmLeadership(_ marks: [RecoveryMark], _ done: @escaping ([RecoveryMark]) -> Void) {

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway

@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
-import RecordLog
 import Storage
 
 /// Applies changed topic and broker configs to the open partitions of a core.

@@ -3,6 +3,7 @@ import Environment
 import PeerCalls
 import Replication
 import Storage
+import TieredStorage
 
 /// Compacts the partitions of a core one at a time, beginning with the one that needs it most.
 final class LogCompactor: CoreService {

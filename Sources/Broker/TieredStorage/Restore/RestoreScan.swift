@@ -1,8 +1,7 @@
+import ArchiveFormat
 import Environment
 import KafkaRecords
-import NIOCore
-import RecordLog
-import Replication
+import Storage
 
 /// Rebuilds a partition's state from an earlier cluster's archive, in steps of many objects. A step that fails loses only its own
 /// work.
@@ -31,10 +30,7 @@ struct RestoreScan: Sendable {
     private let rules: Rules
     /// The objects that are not scanned yet.
     private var rest: ArraySlice<ArchivedPartition.Object>
-    private var image = PartitionImage()
-    private var epochs = EpochTable()
-    /// The batches before the cut in the object that is cut. They go into the local log, so that the archive holds only whole objects.
-    private var kept: [RecordBatch] = []
+    private var builder: RestoredPartitionBuilder
 
     /// An object up to this size is downloaded together with its footer.
     private static let smallBytesMax: Int64 = 32 << 10
@@ -50,6 +46,7 @@ struct RestoreScan: Sendable {
             throw StorageError.corrupt("\(place.prefix) ends at offset \(source.endOffset), but the recovery point is at \(needed)")
         }
         (self.source, self.rules, rest) = (source, rules, source.objects[...])
+        builder = RestoredPartitionBuilder(startOffset: source.startOffset, abortedMax: rules.abortedMax)
     }
 
     var isFinished: Bool { rest.isEmpty }
@@ -94,60 +91,14 @@ struct RestoreScan: Sendable {
         let batches = try object.map { try RecordBatch.all(in: $0.batches) } ?? []
         let from = rules.mutant == .restorePassesRecoveryPoint ? nil : rules.recoveryEnd.map { max($0, source.startOffset) }
         if let from, segment.endOffset > from, let cut = try object?.firstCommitMarker(from: from) {
-            kept = batches.filter { $0.header.nextOffset > source.startOffset && $0.header.baseOffset < cut }
-            try noteTransactions(in: batches.filter { $0.header.baseOffset < cut })
+            try builder.end(with: batches, below: cut)
             rest = []
             return
         }
-        try noteTransactions(in: batches)
-        image.archive.append(segment, logStart: image.archive.endOffset ?? source.startOffset)
-        image.requireFeatureLevel(segment.featureLevel)
-        // Records that compaction removed before the first batch may be of any earlier epoch.
-        epochs.begin(segment.generation == 0 ? label.firstEpoch : 0, at: segment.baseOffset)
-        if image.transactions.isDueForIndexing(perSegment: rules.abortedMax) { image.indexAborted(nextAt: segment.endOffset) }
-        // The epoch's exact start is unknown. A later start is safe: no client sees the previous epoch end too early.
-        epochs.begin(label.lastEpoch, at: segment.endOffset)
+        try builder.append(label, batches: batches)
         rest.removeFirst()
     }
 
-    private mutating func noteTransactions(in batches: [RecordBatch]) throws(RecordsError) {
-        for batch in batches where batch.header.isTransactional {
-            let header = batch.header
-            if header.isControl {
-                let commits = if case .commit = try batch.controlMarker() { true } else { false }
-                image.endTransaction(of: header, serial: 0, commits: commits)
-            } else {
-                image.note(ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: true)
-            }
-        }
-    }
-
     /// The state after a finished scan.
-    /// - Parameters:
-    ///   - epoch: the epoch of the leader that restores the partition.
-    ///   - now: milliseconds since the Unix epoch.
-    func result(epoch: Int32, at now: Int64) -> RestoredPartition {
-        var image = image
-        let localStart = image.archive.endOffset ?? min(source.startOffset, kept.first?.header.baseOffset ?? .max)
-        var batches = ByteBuffer()
-        for batch in kept { batches.writeImmutableBuffer(batch.bytes) }
-        var offset = kept.last?.header.nextOffset ?? localStart
-        for (id, state) in image.producers.sortedByID where state.transactionStart != nil {
-            do throws(RecordsError) {
-                let marker = try RecordBatch.endOfTransaction(
-                    .abort(coordinatorEpoch: 0), producerID: id, producerEpoch: state.epoch, timestamp: now, baseOffset: offset,
-                    leaderEpoch: epoch)
-                image.endTransaction(of: try RecordBatchHeader(parsing: marker), serial: 0, commits: false)
-                batches.writeImmutableBuffer(marker)
-            } catch {
-                violated("encoding a transaction marker must not fail: \(error)")
-            }
-            offset += 1
-        }
-        // The new cluster has no record of the producer ids that were assigned, so forget the old producers.
-        image.producers = ProducerTable()
-        image.archive.isRestored = true
-        return RestoredPartition(
-            snapshot: PartitionSnapshot(startOffset: localStart, endOffset: localStart, epochs: epochs, image: image), batches: batches)
-    }
+    func result(epoch: Int32, at now: Int64) -> RestoredPartition { builder.result(epoch: epoch, at: now) }
 }

@@ -1,6 +1,6 @@
-import Environment
+package import ArchiveFormat
+package import Environment
 package import KafkaMessages
-package import RecordLog
 package import Storage
 import Synchronization
 
@@ -17,8 +17,8 @@ package final class ArchiveStanding: Sendable {
     package let store: OwnedArchive?
     package let flushes: ArchiveFlushes
 
-    init(_ environment: any NodeEnvironment, limits: ArchiveLimits, mutant: Mutant?) {
-        store = environment.archive.map { OwnedArchive($0, clock: environment.clock, checkAgeMax: limits.ownerCheckAgeMax, mutant: mutant) }
+    package init(_ environment: any NodeEnvironment, limits: ArchiveLimits) {
+        store = environment.archive.map { OwnedArchive($0, clock: environment.clock, checkAgeMax: limits.ownerCheckAgeMax) }
         flushes = ArchiveFlushes(environment)
     }
 
@@ -41,7 +41,7 @@ package final class ArchiveStanding: Sendable {
     /// Replaces the failure of a job that belongs to no partition. nil clears it.
     package func note(trouble: String?, of key: String) { troublesByKey.withLock { $0[key] = trouble } }
 
-    var troubles: [String] { troublesByKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
+    package var troubles: [String] { troublesByKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
 
     /// Replaces the core's previous report, which drops the partitions whose leadership has moved.
     package func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }

@@ -1,13 +1,16 @@
+import ArchiveFormat
 package import Environment
 import RecordLog
 import Replication
+package import Storage
 
 /// Compacts a partition's archive on its leader, as if the archive were one more replica.
 ///
 /// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can
 /// therefore begin in one copy and continue in another.
 package final class ArchiveCompactor {
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
     private var cleaning: ArchiveCleaning?
     private(set) var backoff = StoreBackoff()
     /// Transactions with records below this offset have their markers in the archive. A restore aborts the others, so their records may not
@@ -15,10 +18,21 @@ package final class ArchiveCompactor {
     private var stableOffset: Int64 = 0
     /// The next ``stableOffset``, and how far the archive must reach for it.
     private var pending: (stableOffset: Int64, end: Int64) = (0, 0)
+    /// The last stable offset of the newest recovery point that this leader knows to be in the archive.
+    private var recoveryStableOffset: Int64 = 0
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
 
     package var isRunning: Bool { cleaning != nil }
+
+    /// Records that a recovery point with this last stable offset is in the archive.
+    package func noteRecoveryPoint(stableOffset: Int64) { recoveryStableOffset = max(recoveryStableOffset, stableOffset) }
+
+    /// The archive may be compacted only below this offset. A restore drops or aborts the transactions from there on, so their records
+    /// must not have replaced any.
+    private var recoveryLimit: Int64 {
+        partition.usesManifest && partition.uploadsRecords && partition.hasTransactions ? recoveryStableOffset : .max
+    }
 
     /// How urgent it is to compact the archive; nil if that is not due.
     package func urgency(at now: WallTime) -> Double? {
@@ -32,7 +46,7 @@ package final class ArchiveCompactor {
         }
         var dirt = PartitionLog.Dirt()
         for segment in cleanableSegments(compaction, at: now) {
-            if segment.endOffset <= partition.image.archive.cleanedUpTo {
+            if segment.endOffset <= partition.archive.cleanedUpTo {
                 dirt.cleanBytes += segment.size
             } else {
                 dirt.dirtyBytes += segment.size
@@ -43,21 +57,21 @@ package final class ArchiveCompactor {
     }
 
     private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
-        let (youngest, archive, arrivals) = (compaction.youngest(at: now), partition.image.archive, partition.image.arrivals)
-        let limit = min(stableOffset, PartitionRecovery(partition: partition).compactionLimit)
+        let (youngest, archive) = (compaction.youngest(at: now), partition.archive)
+        let limit = min(stableOffset, recoveryLimit)
         return archive.segments.prefix { segment in
-            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrivals.time(below: segment.endOffset) ?? -1
+            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.arrivalTime(below: segment.endOffset) ?? -1
             return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= limit
         }
     }
 
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
     package func begin(at now: WallTime, _ budget: CompactionBudget) {
-        guard let compaction = partition.settings.compaction, let epoch = partition.leadership?.epoch else { return }
-        var rules = CleaningRules(for: partition, compaction, aborted: partition.image.transactions.aborted, at: now, budget)
+        guard let compaction = partition.settings.compaction, let epoch = partition.leaderEpoch else { return }
+        var rules = partition.cleaningRules(compaction, at: now, budget)
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
         cleaning = ArchiveCleaning(
-            cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.image.archive.cleanedUpTo, rules,
+            cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.archive.cleanedUpTo, rules,
             epoch: epoch, mutant: partition.mutant)
     }
 
@@ -65,6 +79,12 @@ package final class ArchiveCompactor {
     func cancel() {
         if isRunning { end() }
         (backoff, stableOffset, pending) = (StoreBackoff(), 0, (0, 0))
+    }
+
+    /// The next step of a running compaction, unless it has to pause.
+    func nextJob(at now: Instant) -> PartitionArchiver.Job? {
+        guard isRunning, now >= backoff.pausedUntil else { return nil }
+        return PartitionArchiver.Job(kind: .compact, urgency: 0, bytes: 2 * Int64(partition.limits.archive.objectBytesMax))
     }
 
     /// Runs the next step of the compaction on a worker thread, and logs its result.
@@ -75,7 +95,7 @@ package final class ArchiveCompactor {
             Result { try cleaning.step(in: store, topic, logStart: logStart, generation: generation) }.mapError(
                 StorageError.init(ofArchive:))
         } done: { [self] step in
-            guard partition.leadership?.epoch == epoch, self.cleaning === cleaning else { return done() }
+            guard partition.leaderEpoch == epoch, self.cleaning === cleaning else { return done() }
             switch step {
             case .success(let step): proposeResult(of: step, done)
             case .failure(let error):
@@ -90,17 +110,14 @@ package final class ArchiveCompactor {
         switch step {
         case .goesOn: done()
         case .replaces(let segment):
-            partition.proposeQuietly(ArchivingCommand.replaceArchived(segment)) { [self] in
+            partition.proposeReplacement(segment) { [self] in
                 // If the entry was not logged, the old objects are still in use, and this compaction must not be logged as complete.
-                if !partition.image.archive.has(segment), segment.endOffset > partition.logStart { end() }
+                if !partition.archive.has(segment), segment.endOffset > partition.logStart { end() }
                 done()
             }
         case .ended(let offset):
             end()
-            partition.proposeQuietly(ArchivingCommand.noteArchiveCleaned(upTo: offset)) { [self] in
-                CompactionAgreement(partition: partition).proposeCleanedOffset()
-                done()
-            }
+            partition.proposeCleaned(upTo: offset, done: done)
         }
     }
 
@@ -116,6 +133,6 @@ package final class ArchiveCompactor {
 
     private func end() {
         cleaning = nil
-        partition.leadership?.mustTidyArchive = true
+        ledger.requestListing()
     }
 }

@@ -1,9 +1,10 @@
 import Algorithms
+import ArchiveFormat
 import Environment
 import NIOCore
 import Raft
-import RecordLog
 import Replication
+import Storage
 
 /// Merges the small objects of a slow partition, which would otherwise cost a request each to read, to restore and to delete. Runs on the
 /// leader when nothing else is due. Compaction does the same for a compacted topic.
@@ -40,14 +41,15 @@ final class ArchiveMerger {
         }
     }
 
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
     private(set) var backoff = StoreBackoff()
     /// No run begins below this offset.
     private var searchedBelow: Int64 = 0
     /// The archive's end at the last search that found nothing.
     private var searchedEnd: Int64?
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
 
     private var rules: Rules {
         let (settings, limits) = (partition.settings, partition.limits.archive)
@@ -59,12 +61,12 @@ final class ArchiveMerger {
     }
 
     private var nextRun: ArraySlice<ArchivedSegment>? {
-        let segments = partition.image.archive.segments
+        let segments = partition.archive.segments
         return rules.firstRun(in: segments[segments.partitioningIndex { $0.endOffset > searchedBelow }...])
     }
 
     func isDue(at now: Instant) -> Bool {
-        guard partition.usesManifest, partition.uploadsRecords, partition.settings.compaction == nil else {
+        guard partition.uploadsRecords, partition.settings.compaction == nil else {
             backoff.succeeded()
             return false
         }
@@ -72,7 +74,7 @@ final class ArchiveMerger {
         if nextRun != nil { return true }
         backoff.succeeded()
         searchedEnd = partition.archiveEnd
-        searchedBelow = max(searchedBelow, partition.image.archive.segments.suffix(rules.countMin).first?.baseOffset ?? 0)
+        searchedBelow = max(searchedBelow, partition.archive.segments.suffix(rules.countMin).first?.baseOffset ?? 0)
         return false
     }
 
@@ -88,16 +90,16 @@ final class ArchiveMerger {
                 return .failure(StorageError(ofArchive: error))
             }
         } done: { [self] merged in
-            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done() }
+            guard partition.leaderEpoch == epoch else { return done() }
             // Unless it is logged, the new object is a stray. It may exist even if its upload seemed to fail.
-            leadership.strayObjects.insert(ArchivedName(baseOffset: base, endOffset: end, epoch: epoch, generation: generation))
+            ledger.noteStray(ArchivedName(baseOffset: base, endOffset: end, epoch: epoch, generation: generation))
             switch merged {
             case .success(let segment?):
                 backoff.succeeded()
                 // If the entry is rejected, do not merge the same objects again at once.
                 backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval
                 searchedBelow = base
-                partition.proposeQuietly(ArchivingCommand.replaceArchived(segment), done: done)
+                partition.proposeReplacement(segment, done: done)
             case .success(nil):
                 if end > partition.logStart {
                     partition.environment.log(

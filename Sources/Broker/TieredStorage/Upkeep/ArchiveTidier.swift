@@ -1,9 +1,10 @@
 import Algorithms
+import ArchiveFormat
 import DequeModule
 import Environment
 import Raft
-import RecordLog
 import Replication
+import Storage
 
 /// Deletes the objects that a partition no longer needs. Runs on the leader, with a backoff of its own, so uploads go on if it fails.
 ///
@@ -15,7 +16,7 @@ import Replication
 final class ArchiveTidier {
     private struct Obsolete {
         var name: String
-        /// The manifest must have been written at this value of ``PartitionLeadership/archiveRemovals``.
+        /// The manifest must have been written at this value of ``ObjectLedger/removals``.
         var removal: Int
     }
 
@@ -24,7 +25,8 @@ final class ArchiveTidier {
         var manifestFiles: [String]
     }
 
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
     private let manifest: ManifestUpdater
     private var obsolete = Deque<Obsolete>()
     /// Listed files of the manifest, which may or may not be in use.
@@ -38,64 +40,74 @@ final class ArchiveTidier {
     private var listedAt = Instant.origin
     private(set) var backoff = StoreBackoff()
 
-    init(_ partition: PartitionState, manifest: ManifestUpdater) { (self.partition, self.manifest) = (partition, manifest) }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger, manifest: ManifestUpdater) {
+        (self.partition, self.ledger, self.manifest) = (partition, ledger, manifest)
+    }
 
     /// The topic has disabled tiered storage, and its objects have left the replicated list.
-    private var hasLeft: Bool { partition.settings.archive == nil && partition.image.archive.segments.isEmpty }
+    private var hasLeft: Bool { partition.settings.archive == nil && partition.archive.segments.isEmpty }
 
     // MARK: - Deciding
 
     /// Sorts out which objects have become obsolete.
     /// - Parameter isRewriting: an object may be uploaded but not logged yet, although it replaces others.
     /// - Returns: false if no other job may begin now.
-    func prepare(isRewriting: Bool) -> Bool {
-        guard let leadership = partition.leadership else { return false }
-        if leadership.hasLeftArchive, partition.settings.archive != nil {
-            // Tiered storage is enabled again, and new uploads may get the names of objects that were to be deleted.
-            guard !isRunning else { return false }
-            (obsolete, replaced, leadership.obsoleteObjects) = ([], ReplacedObjects(), [])
-            (leadership.hasLeftArchive, leadership.mustTidyArchive) = (false, true)
-            manifest.forget()
-        }
-        if partition.usesManifest {
-            // Only the manifest tells what has to be kept.
-            guard let written = manifest.written else { return true }
-            guard adopt(written, leadership) else { return false }
-        }
-        if !isRewriting, !leadership.strayObjects.isEmpty { judgeStrays(leadership) }
+    func prepare(epoch: Int32, isRewriting: Bool) -> Bool {
+        guard reenterIfEnabled() else { return false }
+        // Only the manifest tells what has to be kept.
+        guard let written = manifest.written else { return true }
+        guard adopt(written) else { return false }
+        collectObsolete(epoch: epoch, isRewriting: isRewriting)
+        return true
+    }
+
+    /// Cancels all deletions if tiered storage is enabled again, because new uploads may get the same names.
+    /// - Returns: false if a running job has to end first.
+    func reenterIfEnabled() -> Bool {
+        guard ledger.hasLeftArchive, partition.settings.archive != nil else { return true }
+        guard !isRunning else { return false }
+        (obsolete, replaced) = ([], ReplacedObjects())
+        ledger.reenterArchive()
+        manifest.forget()
+        return true
+    }
+
+    /// Queues the objects and the manifest's files that need not be kept any longer.
+    func collectObsolete(epoch: Int32, isRewriting: Bool) {
+        if !isRewriting { ledger.judgeStrays(by: partition.archive, logStart: partition.logStart, leaderEpoch: epoch) }
         let place = partition.settings.place
-        var names = release(leadership.obsoleteObjects).map { place.name(of: $0) }
-        leadership.obsoleteObjects = []
+        var names = release(ledger.takeObsolete()).map { place.name(of: $0) }
         if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
             let (writer, used) = (
                 PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1), written.outcome.files
             )
             let unused = manifestFiles.filter {
-                !used.contains($0) && writer.isOutdated($0, forLeader: leadership.epoch, keepsEarlierOwners: keepsInherited)
+                !used.contains($0) && writer.isOutdated($0, forLeader: epoch, keepsEarlierOwners: keepsInherited)
             }
-            if !unused.isEmpty { leadership.archiveRemovals += 1 }
+            if !unused.isEmpty { ledger.noteObsoleteManifestFiles() }
             (names, manifestFiles) = (names + unused, [])
         }
-        obsolete += (names + manifest.replacedPages).map { Obsolete(name: $0, removal: leadership.archiveRemovals) }
-        manifest.replacedPages = []
+        obsolete += (names + manifest.takeReplacedPages()).map { Obsolete(name: $0, removal: ledger.removals) }
         // A deposed leader's upload can arrive after the listing, so list again now and then while the partition is in use.
         if !names.isEmpty, !isRunning, partition.environment.clock.now - listedAt >= partition.limits.archive.auditInterval {
-            leadership.mustTidyArchive = true
+            ledger.requestListing()
         }
-        return true
     }
 
     /// - Returns: false if a job of an earlier owner epoch has to end first.
-    private func adopt(_ written: ManifestUpdater.Written, _ leadership: PartitionLeadership) -> Bool {
+    private func adopt(_ written: ManifestUpdater.Written) -> Bool {
         if written.scope != scope {
             guard !isRunning else { return false }
-            if scope != nil { (obsolete, replaced, manifestFiles, leadership.mustTidyArchive) = ([], ReplacedObjects(), [], true) }
+            if scope != nil {
+                (obsolete, replaced, manifestFiles) = ([], ReplacedObjects(), [])
+                ledger.requestListing()
+            }
             (scope, backoff) = (written.scope, StoreBackoff())
         }
         let left = written.outcome.ages.inheritanceLeft(
             of: partition.limits.archive.keepInherited, at: partition.environment.clock.wallTime)
-        let keeps = left != nil && !hasLeft && partition.mutant != .inheritedObjectsDeletedAtOnce
-        if keepsInherited, !keeps { leadership.mustTidyArchive = true }
+        let keeps = left != nil && !hasLeft
+        if keepsInherited, !keeps { ledger.requestListing() }
         keepsInherited = keeps
         return true
     }
@@ -103,12 +115,12 @@ final class ArchiveTidier {
     /// Takes objects that have become obsolete.
     /// - Returns: those of them, and of the earlier ones, that need not be kept any longer.
     private func release(_ objects: [ArchivedName]) -> [ArchivedName] {
-        guard partition.usesManifest, let outcome = manifest.written?.outcome else { return objects }
-        let (now, archive, logStart) = (partition.environment.clock.now, partition.image.archive, hasLeft ? .max : partition.logStart)
+        guard let outcome = manifest.written?.outcome else { return objects }
+        let (now, archive, logStart) = (partition.environment.clock.now, partition.archive, hasLeft ? .max : partition.logStart)
         var released: [ArchivedName] = []
         for object in objects where !keepsInherited || object.epoch > outcome.ages.inheritedEpoch {
             let isAged = archive.segment(holding: object.baseOffset).map { $0.epoch < outcome.agedEpoch } ?? false
-            if object.endOffset <= logStart || isAged || partition.mutant == .replacedObjectsDeletedAtOnce {
+            if object.endOffset <= logStart || isAged {
                 released.append(object)
             } else {
                 replaced.keep(object, until: now + partition.limits.archive.keepReplaced)
@@ -117,53 +129,33 @@ final class ArchiveTidier {
         return (released + replaced.release(at: now, logStart: logStart)).filter { archive.segment(holding: $0.baseOffset)?.name != $0 }
     }
 
-    private func judgeStrays(_ leadership: PartitionLeadership) {
-        let (archive, logStart) = (partition.image.archive, partition.logStart)
-        var void: [ArchivedName] = []
-        leadership.strayObjects = leadership.strayObjects.filter { stray in
-            if archive.segment(holding: stray.baseOffset)?.name == stray { return false }
-            // The first object of an archive may begin below the log start offset, and this leader may still log it.
-            let mayBeFirst = archive.segments.isEmpty && stray.epoch == leadership.epoch && stray.endOffset > logStart
-            guard !mayBeFirst, archive.isVoid(stray, logStart: logStart, seenBy: leadership.epoch) else { return true }
-            void.append(stray)
-            return false
-        }
-        leadership.noteObsolete(
-            void.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) })
-    }
-
     /// The objects that the next job may delete.
-    private var removable: [String] {
-        let isFenced = partition.usesManifest && partition.mutant != .deletedBeforeManifest
-        let written = isFenced ? manifest.written?.extent.removals ?? -1 : .max
-        return obsolete.prefix(partition.limits.archive.removalsMax).prefix { $0.removal <= written }.map(\.name)
+    private func removable(through removal: Int) -> [String] {
+        obsolete.prefix(partition.limits.archive.removalsMax).prefix { $0.removal <= removal }.map(\.name)
     }
 
-    /// - Parameter isSettled: no upload or rewrite is running.
-    func isDue(at now: Instant, isSettled: Bool) -> Bool {
-        guard let leadership = partition.leadership, !isRunning, now >= backoff.pausedUntil else { return false }
-        guard !partition.usesManifest || manifest.written != nil else { return false }
-        if !removable.isEmpty { return true }
-        return leadership.mustTidyArchive && (!hasLeft || isSettled && manifest.isCurrent)
+    /// - Parameters:
+    ///   - removal: see ``RemovalFence/removal``.
+    ///   - isSettled: no upload or rewrite is running, and the manifest is current.
+    func isDue(at now: Instant, through removal: Int, isSettled: Bool) -> Bool {
+        guard !isRunning, now >= backoff.pausedUntil else { return false }
+        return !removable(through: removal).isEmpty || ledger.needsListing && (!hasLeft || isSettled)
     }
 
     // MARK: - Jobs
 
-    func run(in owned: OwnedArchive, epoch: Int32, done: @escaping () -> Void) {
-        let store = owned.base
+    func run(in store: any ObjectStore, _ fence: RemovalFence, epoch: Int32, done: @escaping () -> Void) {
         isRunning = true
         let finish = { [self] (failure: ObjectStoreError?) in
             isRunning = false
-            if let failure, partition.leadership?.epoch == epoch {
+            if let failure, partition.leaderEpoch == epoch {
                 backoff.failed("cannot delete obsolete objects: \(failure)", in: partition)
             } else {
                 backoff.succeeded()
             }
             done()
         }
-        let names = removable
-        let fence = RemovalFence(
-            owned, ownerEpoch: partition.usesManifest ? manifest.written?.scope.ownerEpoch ?? 0 : nil, mutant: partition.mutant)
+        let names = removable(through: fence.removal)
         if !names.isEmpty {
             remove(names, from: store, fence, finish)
         } else if hasLeft {
@@ -178,7 +170,7 @@ final class ArchiveTidier {
     ) {
         // A page may have been written again under the same name.
         let used = names.contains { $0.hasPrefix("manifest/") } ? manifest.written?.outcome.files ?? [] : []
-        let wanted = names.filter { !used.contains($0) && partition.mutant != .obsoleteObjectsOnlyListed }
+        let wanted = names.filter { !used.contains($0) }
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
             if let failure = fence.failure() { return Dictionary(wanted.map { ($0, failure) }) { first, _ in first } }
             return store.removeEach(wanted)
@@ -192,26 +184,26 @@ final class ArchiveTidier {
     }
 
     private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void) {
-        let (place, archive, usesManifest) = (partition.settings.place, partition.image.archive, partition.usesManifest)
-        partition.leadership?.mustTidyArchive = false
+        let (place, archive, hasManifest) = (partition.settings.place, partition.archive, manifest.written != nil)
+        ledger.beginListing()
         listedAt = partition.environment.clock.now
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
-                let files = usesManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
+                let files = hasManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
                 return .success(Listing(strays: Self.strays(among: objects, of: archive), manifestFiles: files))
             } catch {
                 return .failure(error)
             }
         } done: { [self] listing in
-            guard let leadership = partition.leadership, leadership.epoch == epoch else { return done(nil) }
+            guard partition.leaderEpoch == epoch else { return done(nil) }
             switch listing {
             case .success(let listing):
-                leadership.strayObjects.formUnion(listing.strays)
+                for stray in listing.strays { ledger.noteStray(stray) }
                 manifestFiles = listing.manifestFiles
                 done(nil)
             case .failure(let error):
-                leadership.mustTidyArchive = true
+                ledger.requestListing()
                 done(error)
             }
         }
@@ -236,7 +228,7 @@ final class ArchiveTidier {
         from store: any ObjectStore, _ fence: RemovalFence, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void
     ) {
         let (place, files) = (partition.settings.place, (manifest.written?.outcome.files ?? []).sorted())
-        partition.leadership?.hasLeftArchive = true
+        ledger.leaveArchive()
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).filter { name in place.parts(of: name).map { $0.epoch <= epoch } ?? false }
@@ -248,8 +240,9 @@ final class ArchiveTidier {
                 return error
             }
         } done: { [self] failure in
-            if failure == nil, let leadership = partition.leadership, leadership.epoch == epoch {
-                (leadership.mustTidyArchive, leadership.strayObjects) = (!obsolete.isEmpty, [])
+            if failure == nil, partition.leaderEpoch == epoch {
+                ledger.noteEmptied()
+                if !obsolete.isEmpty { ledger.requestListing() }
             }
             done(failure)
         }
@@ -257,28 +250,20 @@ final class ArchiveTidier {
 }
 
 /// The check between writing a manifest and deleting what it no longer names.
-private struct RemovalFence: Sendable {
-    private let owned: OwnedArchive?
-    private let ownerEpoch: UInt32?
+struct RemovalFence: Sendable {
+    /// The value of ``ObjectLedger/removals`` up to which obsolete objects may be deleted.
+    let removal: Int
+    /// Asks the store, and returns nil if objects may be deleted. Blocks.
+    let failure: @Sendable () -> ObjectStoreError?
 
-    /// - Parameter ownerEpoch: the epoch under which the manifest was written; nil if the cluster keeps none.
-    init(_ owned: OwnedArchive, ownerEpoch: UInt32?, mutant: Mutant?) {
-        self.owned = mutant == .ownerNotConfirmedBeforeDeleting || mutant == .deletedBeforeManifest ? nil : owned
-        self.ownerEpoch = ownerEpoch
-    }
-
-    /// Blocks.
-    /// - Returns: nil if objects may be deleted.
-    func failure() -> ObjectStoreError? {
-        guard let owned else { return nil }
-        do throws(ObjectStoreError) {
-            guard let ownerEpoch else {
-                try owned.confirmNoOtherOwner()
-                return nil
+    /// Passes as long as the archive has the owner under which the manifest was written.
+    static func after(_ written: ManifestUpdater.Written, in store: OwnedArchive) -> RemovalFence {
+        RemovalFence(removal: written.extent.removals) { [ownerEpoch = written.scope.ownerEpoch] in
+            do throws(ObjectStoreError) {
+                return try store.confirmNow() == ownerEpoch ? nil : .notOwner("the archive has changed its owner")
+            } catch {
+                return error
             }
-            return try owned.confirmNow() == ownerEpoch ? nil : .notOwner("the archive has changed its owner")
-        } catch {
-            return error
         }
     }
 }

@@ -1,6 +1,6 @@
+import ArchiveFormat
 import DequeModule
 import Environment
-import RecordLog
 
 /// The objects that a merge or a compaction has replaced. They are kept for a while, because a rehearsal or a verification that has read an
 /// earlier manifest still needs them.

@@ -1,4 +1,5 @@
 import Algorithms
+import ArchiveFormat
 import DequeModule
 import Environment
 import KafkaRecords
@@ -6,6 +7,7 @@ import NIOCore
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// Uploads again what a partition has logged as archived, but the store lacks: the prefix is new or was emptied, or the cluster has taken
 /// the archive over after the start from a backup. Runs on the leader, before the first manifest of an owner epoch.
@@ -16,7 +18,9 @@ final class ArchiveRefiller {
         var merged: ArchivedSegment?
     }
 
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
+    private let audit: ObjectAudit
     private var gaps = Deque<Gap>()
     /// The objects whose records this node does not have either.
     private var lost: [ArchivedName] = []
@@ -25,7 +29,9 @@ final class ArchiveRefiller {
     private(set) var waitingBytes: Int64 = 0
     private(set) var backoff = StoreBackoff()
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger, audit: ObjectAudit) {
+        (self.partition, self.ledger, self.audit) = (partition, ledger, audit)
+    }
 
     var isIdle: Bool { gaps.isEmpty }
 
@@ -79,7 +85,7 @@ final class ArchiveRefiller {
     func run(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
         while let gap = gaps.first {
             let from = max(gap.absent.baseOffset, partition.logStart)
-            if !partition.image.archive.has(gap.absent) {
+            if !partition.archive.has(gap.absent) {
                 finishFirst(isLost: false)
             } else if from >= partition.log.startOffset {
                 return upload(gap.absent, from: from, to: store, epoch, generation, done)
@@ -96,13 +102,13 @@ final class ArchiveRefiller {
         guard let gap = gaps.popFirst() else { return }
         waitingBytes -= gap.absent.size
         if isLost { lost.append(gap.absent.name) }
-        if gaps.isEmpty { PartitionRecovery(partition: partition).noteAudit(absent: lost, at: partition.environment.clock.now) }
+        if gaps.isEmpty { audit.noteAudit(absent: lost, at: partition.environment.clock.now) }
     }
 
     private func propose(_ segment: ArchivedSegment, for absent: ArchivedSegment, _ done: @escaping () -> Void) {
-        partition.proposeQuietly(ArchivingCommand.replaceArchived(segment)) { [self] in
+        partition.proposeReplacement(segment) { [self] in
             // The leadership is being transferred, or the disk is full.
-            if partition.image.archive.has(absent) { backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval }
+            if partition.archive.has(absent) { backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval }
             done()
         }
     }
@@ -126,9 +132,9 @@ final class ArchiveRefiller {
                 return (.failure(StorageError(ofArchive: error)), copy)
             }
         } done: { [self] result, copy in
-            guard let leadership = partition.leadership, leadership.epoch == epoch, gaps.first?.absent == absent else { return done() }
+            guard partition.leaderEpoch == epoch, gaps.first?.absent == absent else { return done() }
             // Unless it is logged, the new object is a stray. It may exist even if its upload seemed to fail.
-            leadership.strayObjects.insert(
+            ledger.noteStray(
                 ArchivedName(baseOffset: absent.baseOffset, endOffset: absent.endOffset, epoch: epoch, generation: generation))
             switch result {
             case .success(let segment?):

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import DequeModule
 import Environment
 import KafkaRecords
@@ -5,6 +6,7 @@ import NIOCore
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// Uploads a leader's committed records, several objects at a time, and logs the objects in the order of their offsets.
 ///
@@ -22,8 +24,8 @@ final class ArchiveUploads {
         init(_ copy: LogCopy, done: @escaping () -> Void) { (self.copy, self.done) = (copy, done) }
     }
 
-    private let partition: PartitionState
-    private let aborts: AbortIndexer
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
     private let generations: ObjectGenerations
     /// In the order of their offsets.
     private var running = Deque<Upload>()
@@ -34,8 +36,8 @@ final class ArchiveUploads {
     private var flushEnd: Int64 = 0
     private(set) var backoff = StoreBackoff()
 
-    init(_ partition: PartitionState, aborts: AbortIndexer, generations: ObjectGenerations) {
-        (self.partition, self.aborts, self.generations) = (partition, aborts, generations)
+    init(_ partition: ArchiveSource, ledger: ObjectLedger, generations: ObjectGenerations) {
+        (self.partition, self.ledger, self.generations) = (partition, ledger, generations)
     }
 
     var isIdle: Bool { running.isEmpty }
@@ -60,21 +62,20 @@ final class ArchiveUploads {
         let isOverdue = isOverdue(at: now)
         guard isOverdue || waiting >= objectBytes else { return nil }
         // A small partition that has waited too long goes before a large backlog, and the longest wait goes first.
-        let waited = partition.unarchived.since(nextOffset).map { (now - $0).milliseconds } ?? 0
-        return PartitionArchiver.Job(kind: .upload, urgency: isOverdue ? .max / 2 + waited : waiting, bytes: min(waiting, objectBytes))
+        let waited = partition.waitingSince(nextOffset).map { (now - $0).milliseconds } ?? 0
+        return PartitionArchiver.Job(
+            kind: .upload(overwrites: false), urgency: isOverdue ? .max / 2 + waited : waiting, bytes: min(waiting, objectBytes))
     }
 
     private var mayStartAnother: Bool {
         guard let last = running.last else { return true }
-        // Without a manifest, a restore would take the gap between two unfinished uploads for the beginning of the partition.
-        return partition.usesManifest && !isBroken && backoff.trouble == nil && last.segment != nil && last.phase != .failed
+        return !isBroken && backoff.trouble == nil && last.segment != nil && last.phase != .failed
     }
 
     private func isOverdue(at now: Instant) -> Bool {
         // A new leader cannot know how long its records have waited on other nodes, or before a restart.
-        let inheritedEnd = partition.mutant == .archiveDelayRestarted ? 0 : partition.leadership?.inheritedEnd ?? 0
-        if nextOffset < max(flushEnd, inheritedEnd) { return true }
-        guard let since = partition.unarchived.since(nextOffset) else { return false }
+        if nextOffset < max(flushEnd, partition.inheritedEnd) { return true }
+        guard let since = partition.waitingSince(nextOffset) else { return false }
         // The records were noticed up to one interval late, the next look is one interval away, and the requests take time.
         let delay = partition.limits.archive.delayMax
         return now - since >= delay - PartitionArchiver.interval * 2 - min(delay / 20, .seconds(30))
@@ -82,9 +83,8 @@ final class ArchiveUploads {
 
     // MARK: - Uploading
 
-    /// - Parameter owned: the same store, if the cluster has a manifest.
-    func start(to store: any ObjectStore, _ owned: OwnedArchive?, epoch: Int32, progress: @escaping () -> Void, done: @escaping () -> Void)
-    {
+    /// - Parameter overwrites: whether to replace an object that has the same name but other records.
+    func start(to store: any ObjectStore, overwrites: Bool, epoch: Int32, progress: @escaping () -> Void, done: @escaping () -> Void) {
         let settings = partition.settings
         let (place, topic, isCompacted) = (
             settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil || avoidsNames
@@ -104,8 +104,8 @@ final class ArchiveUploads {
         } done: { [self] object, copy in
             upload.copy = copy
             switch object {
-            case .success(let object) where partition.leadership?.epoch == epoch:
-                send(object, of: upload, to: store, owned, epoch)
+            case .success(let object) where partition.leaderEpoch == epoch:
+                send(object, of: upload, to: store, overwrites: overwrites, epoch)
                 progress()
             case .success: finish(upload, with: nil, epoch)
             case .failure(let error):
@@ -115,12 +115,12 @@ final class ArchiveUploads {
         }
     }
 
-    private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, _ owned: OwnedArchive?, _ epoch: Int32) {
+    private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, overwrites: Bool, _ epoch: Int32) {
         (upload.phase, upload.segment) = (.sending, object.segment)
         let mutant = partition.mutant
         partition.replica.offCore(on: partition.environment.archivingLane) { () -> StorageError? in
             do throws(ObjectStoreError) {
-                try Self.create(object, in: store, owned)
+                try Self.create(object, in: store, overwrites: overwrites)
                 return nil
             } catch {
                 return mutant == .unsentCountsAsArchived ? nil : .archiveUnavailable("\(error)")
@@ -134,7 +134,7 @@ final class ArchiveUploads {
     private func finish(_ upload: Upload, with failure: StorageError?, _ epoch: Int32) {
         upload.phase = failure == nil ? .sent : .failed
         // Several uploads fail for one cause, which counts once.
-        if let failure, !isBroken, partition.leadership?.epoch == epoch {
+        if let failure, !isBroken, partition.leaderEpoch == epoch {
             backoff.failed(failure.cause, in: partition)
         }
         if failure != nil { isBroken = true }
@@ -145,7 +145,7 @@ final class ArchiveUploads {
     private func logNext(_ epoch: Int32) {
         while let upload = running.first, upload.phase == .sent || upload.phase == .failed {
             // A newer leader uploads the same records.
-            if upload.phase == .sent, let segment = upload.segment, partition.leadership?.epoch == epoch, partition.uploadsRecords,
+            if upload.phase == .sent, let segment = upload.segment, partition.leaderEpoch == epoch, partition.uploadsRecords,
                 segment.baseOffset <= partition.archiveEnd
             {
                 upload.phase = .logging
@@ -160,15 +160,15 @@ final class ArchiveUploads {
             end(upload, epoch)
             logNext(epoch)
         }
-        aborts.collect(crossingEndOf: segment) { [self] aborted in
-            guard partition.leadership?.epoch == epoch else { return finish() }
+        partition.collectAborts(crossingEndOf: segment) { [self] aborted in
+            guard partition.leaderEpoch == epoch else { return finish() }
             switch aborted {
-            case .success where partition.image.transactions.indexedBelow > segment.baseOffset && partition.log.hasRewritten(upload.copy):
+            case .success where partition.abortsIndexedBelow > segment.baseOffset && partition.log.hasRewritten(upload.copy):
                 // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
                 finish()
             case .success(let aborted):
                 do throws(StorageError) {
-                    try partition.propose(ArchivingCommand.noteArchived(segment, aborted: aborted)) { _ in finish() }
+                    try partition.proposeObject(segment, aborted: aborted, done: finish)
                 } catch {
                     // The leadership is being transferred, or the disk is full. Uploading the same records again at once would not help.
                     backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval
@@ -184,11 +184,11 @@ final class ArchiveUploads {
     /// Removes the first upload from the list.
     private func end(_ upload: Upload, _ epoch: Int32) {
         running.removeFirst()
-        if let leadership = partition.leadership, leadership.epoch == epoch, let segment = upload.segment {
-            if !partition.image.archive.has(segment) {
+        if partition.leaderEpoch == epoch, let segment = upload.segment {
+            if !partition.archive.has(segment) {
                 // Even an attempt that seemed to fail may have left an object.
-                leadership.strayObjects.insert(segment.name)
-                if partition.settings.archive == nil { leadership.mustTidyArchive = true }
+                ledger.noteStray(segment.name)
+                if partition.settings.archive == nil { ledger.requestListing() }
                 isBroken = true
             } else if !isBroken {
                 backoff.succeeded()
@@ -216,7 +216,7 @@ final class ArchiveUploads {
     }
 
     /// Blocks.
-    private static func create(_ object: ArchiveObject, in store: any ObjectStore, _ owned: OwnedArchive?) throws(ObjectStoreError) {
+    private static func create(_ object: ArchiveObject, in store: any ObjectStore, overwrites: Bool) throws(ObjectStoreError) {
         let name = object.label.place.name(of: object.segment)
         do throws(ObjectStoreError) {
             return try store.create(name, object.content)
@@ -225,7 +225,7 @@ final class ArchiveUploads {
         }
         // Usually this leader uploaded the object before, and the response was lost. But another cluster may have used the name.
         if try store.read(name) == object.content { return }
-        guard owned == nil else { throw .exists }
+        guard overwrites else { throw .exists }
         try store.replace(name, object.content)
     }
 }

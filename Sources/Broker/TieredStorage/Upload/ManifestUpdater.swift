@@ -1,7 +1,9 @@
+import ArchiveFormat
 import Environment
 import Raft
 import RecordLog
 import Replication
+import Storage
 
 /// Keeps a partition's manifest in the store equal to the replicated list of its objects. Runs on the leader.
 ///
@@ -12,7 +14,7 @@ final class ManifestUpdater {
     struct Extent: Equatable, Sendable {
         var start: Int64
         var end: Int64
-        /// See ``PartitionLeadership/archiveRemovals``.
+        /// See ``ObjectLedger/removals``.
         var removals: Int
     }
 
@@ -33,7 +35,8 @@ final class ManifestUpdater {
         case failed(StorageError)
     }
 
-    private let partition: PartitionState
+    private let partition: ArchiveSource
+    private let ledger: ObjectLedger
     private let refiller: ArchiveRefiller
     /// The store and the owner epoch that the rest of the state is about.
     private var target: (store: OwnedArchive, scope: OwnedArchive.Scope)?
@@ -47,20 +50,24 @@ final class ManifestUpdater {
     private var nextCheck = Instant.origin
     private var nextPageCheck = Instant.origin
     /// Pages that the manifest no longer uses. ``ArchiveTidier`` takes them.
-    var replacedPages: [String] = []
+    private var replacedPages: [String] = []
+    /// The offsets of the objects that have replaced others since the last write began.
+    private var rewrittenOffsets: [Range<Int64>] = []
 
     /// The least time between two writes while more changes are on their way.
     private static let pause: Duration = .seconds(1)
     /// How long after a deletion the manifest is read again. Requests that had timed out may have replaced both copies with older ones.
     private static let lateWriteMax: Duration = .seconds(60)
 
-    init(_ partition: PartitionState, refiller: ArchiveRefiller) { (self.partition, self.refiller) = (partition, refiller) }
-
-    private var extent: Extent {
-        Extent(start: partition.logStart, end: partition.archiveEnd, removals: partition.leadership?.archiveRemovals ?? 0)
+    init(_ partition: ArchiveSource, ledger: ObjectLedger, refiller: ArchiveRefiller) {
+        (self.partition, self.ledger, self.refiller) = (partition, ledger, refiller)
     }
 
-    var isCurrent: Bool { !partition.usesManifest || written?.extent == extent && !isRunning }
+    private var extent: Extent {
+        Extent(start: partition.logStart, end: partition.archiveEnd, removals: ledger.removals)
+    }
+
+    var isCurrent: Bool { written?.extent == extent && !isRunning }
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written it under the current owner epoch.
     var end: Int64? { written.flatMap { $0.scope == target?.store.scope ? $0.extent.end : nil } }
@@ -71,12 +78,22 @@ final class ManifestUpdater {
     /// The bytes of the objects that the manifest in the store may lack. A restore would not find them.
     var unlistedBytes: Int64 {
         guard partition.isLeading, partition.usesManifest else { return 0 }
-        let segments = partition.image.archive.segments
+        let segments = partition.archive.segments
         guard let end = written?.extent.end else { return max(refiller.waitingBytes, segments.last?.size ?? 0) }
         return segments.reversed().prefix { $0.endOffset > end }.reduce(0) { $0 + $1.size }
     }
 
     func retryNow() { backoff.pausedUntil = .origin }
+
+    /// Notes that the objects with these offsets have changed. The first write needs no notes, because it looks at all objects.
+    func noteRewritten(_ offsets: Range<Int64>) {
+        if target != nil { rewrittenOffsets.append(offsets) }
+    }
+
+    func takeReplacedPages() -> [String] {
+        defer { replacedPages = [] }
+        return replacedPages
+    }
 
     /// The manifest has been deleted, or is about to be.
     func forget() {
@@ -116,7 +133,7 @@ final class ManifestUpdater {
             }
         } done: { [self] result in
             isRunning = false
-            guard partition.leadership?.epoch == epoch, target?.scope == scope else { return done() }
+            guard partition.leaderEpoch == epoch, target?.scope == scope else { return done() }
             isUncertain = true
             switch result {
             case .written(let outcome): note(Written(extent: extent, scope: scope, outcome: outcome), hasCheckedPages: checksPages)
@@ -133,16 +150,16 @@ final class ManifestUpdater {
     private func makeJob(
         _ store: OwnedArchive, _ scope: OwnedArchive.Scope, epoch: Int32, checksPages: Bool
     ) -> @Sendable () throws -> JobResult {
-        let (settings, limits, mutant, fences) = (partition.settings, partition.limits.archive, partition.mutant, extent.removals > 0)
+        let (settings, limits, fences) = (partition.settings, partition.limits.archive, extent.removals > 0)
         let manifest = PartitionManifest(
-            startOffset: partition.logStart, segments: partition.image.archive.segments, leaderEpoch: epoch,
+            startOffset: partition.logStart, segments: partition.archive.segments, leaderEpoch: epoch,
             writtenAt: partition.environment.clock.wallTime)
         let writer = PartitionManifestWriter(
             settings.place, ownerEpoch: scope.ownerEpoch, pageObjects: limits.manifestPageObjects,
             restoredEpoch: settings.archive?.restoredEpoch, keepReplaced: limits.keepReplaced)
         let stamp = ManifestFile.Stamp(rank: Int64(epoch), sequence: Int64(clamping: partition.replica.applied.rawValue))
-        let rewritten = partition.leadership?.rewrittenOffsets ?? []
-        partition.leadership?.rewrittenOffsets = []
+        let rewritten = rewrittenOffsets
+        rewrittenOffsets = []
         if !isUncertain, !checksPages, let change = written?.outcome.change(to: manifest, rewritten: rewritten) {
             return { try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced }
         }
@@ -151,9 +168,7 @@ final class ManifestUpdater {
         let epochs = partition.log.epochs
         return {
             let stored = try writer.read(from: store)
-            if mutant != .newerManifestOverwritten,
-                try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store)
-            {
+            if try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store) {
                 return .ahead
             }
             if !stored.isOwn, !hasSurveyed {
@@ -162,15 +177,14 @@ final class ManifestUpdater {
             }
             return .written(
                 try writer.write(
-                    manifest, over: stored, sequence: stamp.sequence, fences: fences,
-                    checksPages: checksPages && mutant != .lostManifestPageKept, to: store))
+                    manifest, over: stored, sequence: stamp.sequence, fences: fences, checksPages: checksPages, to: store))
         }
     }
 
     private func note(_ result: Written, hasCheckedPages: Bool) {
         let (now, interval) = (partition.environment.clock.now, partition.limits.archive.auditInterval)
         // A failed attempt may have left pages.
-        if backoff.trouble != nil { partition.leadership?.mustTidyArchive = true }
+        if backoff.trouble != nil { ledger.requestListing() }
         backoff.succeeded()
         if hasCheckedPages { nextPageCheck = now + interval }
         let precedesDeletions = result.extent.removals != written?.extent.removals ?? 0 || !result.outcome.replaced.isEmpty

@@ -1,7 +1,7 @@
+package import ArchiveFormat
 package import ClusterMetadata
 import Environment
 package import ObjectStorage
-package import RecordLog
 
 package struct ArchiveProblem: Error, CustomStringConvertible {
     package let description: String

@@ -1,8 +1,8 @@
+import ArchiveFormat
 import ClusterMetadata
 package import Environment
 package import KafkaClient
 package import ObjectStorage
-import RecordLog
 
 /// Makes a cluster the owner of its archive again: after a restore elsewhere, after its start from a backup, or on an empty prefix.
 ///

@@ -1,8 +1,8 @@
+import ArchiveFormat
 package import ClusterMetadata
 package import Environment
 import GroupCoordinator
 import NIOCore
-import RecordLog
 
 /// The groups' offsets in an archive: in its recovery points, in its handover, and in the groups' files.
 package struct ArchivedOffsets {

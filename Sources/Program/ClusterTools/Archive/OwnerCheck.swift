@@ -1,5 +1,5 @@
+import ArchiveFormat
 import Environment
-import RecordLog
 
 /// Keeps a command from taking the archive away from a running cluster.
 struct OwnerCheck {

@@ -1,6 +1,6 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
-import RecordLog
 
 /// What a restore brings back besides records, and which of it the archive has lost.
 struct RestoreContent {

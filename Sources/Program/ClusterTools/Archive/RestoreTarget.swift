@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaClient
@@ -5,7 +6,6 @@ import KafkaMessages
 import KafkaProtocol
 import NodeConfig
 import ObjectStorage
-import RecordLog
 
 /// The cluster that a restore fills, as it was when the restore began.
 struct RestoreTarget {

@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import RecordLog
 import Storage
 
 /// Checks that the archive's manifest never names a deleted object, and that in the end it describes the cluster.

@@ -1,9 +1,9 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
-import RecordLog
 import Storage
 
 /// Disaster recovery: all machines are lost, and a new cluster restores the topics from the archive while it suffers faults of its own.

@@ -1,5 +1,6 @@
 package import Environment
 package import NIOCore
+import RecordLog
 
 /// One object of the archive's manifest. All kinds have the same frame:
 ///

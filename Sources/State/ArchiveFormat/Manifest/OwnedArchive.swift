@@ -75,7 +75,6 @@ package final class OwnedArchive: ObjectStore {
         var checkedAt: Instant?
         /// What a partition's leader on this node has found.
         var conflict: (scope: Scope, reason: String)?
-        var ignoresMark = false
 
         var standing: Standing {
             guard checkedAt != nil, !expected.clusterID.isEmpty else { return .unknown }
@@ -87,7 +86,7 @@ package final class OwnedArchive: ObjectStore {
                 return .outdated(scope, reason: reason, isRecorded: true)
             }
             if let conflict, conflict.scope == scope { return .outdated(scope, reason: conflict.reason, isRecorded: false) }
-            if let storedMark, expected.mark?.knows(storedMark) != true, !ignoresMark {
+            if let storedMark, expected.mark?.knows(storedMark) != true {
                 return .outdated(scope, reason: "a cluster with the same id has written to it since", isRecorded: false)
             }
             return expected.archiveID.isEmpty ? .unknown : .owned(epoch: owner.epoch)
@@ -98,12 +97,10 @@ package final class OwnedArchive: ObjectStore {
     package let base: any ObjectStore
     private let clock: any Environment.Clock
     private let checkAgeMax: Duration
-    private let mutant: Mutant?
     private let state = Mutex(State())
 
-    package init(_ base: any ObjectStore, clock: any Environment.Clock, checkAgeMax: Duration, mutant: Mutant? = nil) {
-        (self.base, self.clock, self.checkAgeMax, self.mutant) = (base, clock, checkAgeMax, mutant)
-        state.withLock { $0.ignoresMark = mutant == .archiveMarkIgnored }
+    package init(_ base: any ObjectStore, clock: any Environment.Clock, checkAgeMax: Duration) {
+        (self.base, self.clock, self.checkAgeMax) = (base, clock, checkAgeMax)
     }
 
     /// The result of the latest check. It makes no request.
@@ -114,7 +111,6 @@ package final class OwnedArchive: ObjectStore {
         let (standing, id) = state.withLock { ($0.standing, $0.expected.archiveID) }
         switch standing {
         case .owned(let epoch): return Scope(archiveID: id, ownerEpoch: epoch)
-        case .foreign(let owner) where mutant == .formerOwnerKeepsWriting: return Scope(archiveID: id, ownerEpoch: max(1, owner.epoch - 1))
         case .unknown, .foreign, .misplaced, .outdated: return nil
         }
     }
@@ -170,13 +166,6 @@ package final class OwnedArchive: ObjectStore {
         return try confirmNow()
     }
 
-    /// The check before a deletion in a cluster whose feature level has no owners. A restore may have given its archive one. Blocks.
-    package func confirmNoOtherOwner() throws(ObjectStoreError) {
-        let standing = try check()
-        guard standing.isBarred || expected.clusterID.isEmpty, mutant != .formerOwnerKeepsWriting else { return }
-        throw .notOwner(standing.refusal ?? "")
-    }
-
     private var recentStanding: Standing? {
         let (standing, checkedAt) = state.withLock { ($0.standing, $0.checkedAt) }
         return checkedAt.flatMap { clock.now - $0 < checkAgeMax ? standing : nil }
@@ -192,7 +181,6 @@ package final class OwnedArchive: ObjectStore {
 
     private func epoch(of standing: Standing) throws(ObjectStoreError) -> UInt32 {
         if case .owned(let epoch) = standing { return epoch }
-        if mutant == .formerOwnerKeepsWriting, case .foreign(let owner) = standing { return max(1, owner.epoch - 1) }
         throw .notOwner(standing.refusal ?? "")
     }
 

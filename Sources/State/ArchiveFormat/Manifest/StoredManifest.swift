@@ -1,5 +1,6 @@
 import Algorithms
 package import Environment
+package import RecordLog
 
 /// What the store has of a partition's manifest under the current owner epoch, before a leader replaces it.
 package struct StoredManifest: Sendable {

@@ -1,6 +1,7 @@
 package import Environment
 import KafkaRecords
 import NIOCore
+package import RecordLog
 import Synchronization
 
 /// One compaction of a partition's archived objects. As on disk, a first pass collects the keys. A second pass writes new objects next to

@@ -1,5 +1,6 @@
 package import Environment
 package import NIOCore
+import RecordLog
 
 /// The footer of an archived object, which follows its batches. It has the metadata needed to restore a topic from the archive alone.
 ///

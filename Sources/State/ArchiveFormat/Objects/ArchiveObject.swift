@@ -1,6 +1,7 @@
 package import Environment
 import KafkaRecords
 package import NIOCore
+import RecordLog
 
 /// An object in tiered storage: record batches in the format of a segment file, followed by a footer (``ArchiveLabel``).
 package struct ArchiveObject: Sendable {

@@ -1,6 +1,7 @@
 package import Environment
 import KafkaRecords
 import NIOCore
+import RecordLog
 
 /// Consecutive batches of an archived object, downloaded and verified.
 package struct ArchivePart: Sendable {

@@ -1,5 +1,6 @@
 package import Environment
 import NIOCore
+package import RecordLog
 
 /// A local file with an archived object's batches, or some of them. It keeps no file open, so a cache can hold thousands.
 package struct ColdCopy: Sendable {
@@ -74,6 +75,8 @@ package struct ColdSegment: Sendable {
     /// Creates a search by offset or by timestamp.
     /// - Parameter startOffset: the first offset that can be read.
     package func search(startOffset: Int64, batchBytesMax: Int) -> LogSearch {
-        LogSearch(SegmentReader(copy, in: file, of: disk), startOffset: startOffset, batchBytesMax: batchBytesMax)
+        LogSearch(
+            file, of: disk, offsets: copy.offsets, size: copy.size, index: copy.index, startOffset: startOffset,
+            batchBytesMax: batchBytesMax)
     }
 }

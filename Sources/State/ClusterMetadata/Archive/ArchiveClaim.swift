@@ -1,5 +1,5 @@
+package import ArchiveFormat
 package import Environment
-package import RecordLog
 
 /// A cluster's attempt to become the first owner of an archive.
 package struct ArchiveClaim: Sendable {

@@ -1,6 +1,6 @@
+package import ArchiveFormat
 package import Environment
 import KafkaProtocol
-package import RecordLog
 
 /// What an archive holds: the topics that its manifest names, and those that only the listing of its objects shows.
 package struct ArchiveInventory: Sendable {

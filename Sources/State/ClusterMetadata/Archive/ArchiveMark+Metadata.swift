@@ -1,5 +1,5 @@
+package import ArchiveFormat
 import Environment
-package import RecordLog
 
 extension ArchiveMark {
     /// The metadata keeps the mark like the settings of a node that cannot exist. Clients can neither read nor change those.

@@ -1,10 +1,10 @@
+import ArchiveFormat
 package import Authentication
 package import Authorization
 import Coordination
 package import Environment
 package import NIOCore
 package import Quotas
-import RecordLog
 
 /// The part of the archive's manifest that describes the cluster. The controller writes it whenever it changes.
 ///

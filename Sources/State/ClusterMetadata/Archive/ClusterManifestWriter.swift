@@ -1,7 +1,7 @@
+package import ArchiveFormat
 package import Environment
 import KafkaProtocol
 import Quotas
-package import RecordLog
 
 /// Brings the archive's ``ClusterManifest`` up to date with the cluster's metadata.
 package struct ClusterManifestWriter: Sendable {

@@ -1,7 +1,7 @@
+package import ArchiveFormat
 import Coordination
 package import Environment
 package import NIOCore
-package import RecordLog
 
 /// What the earlier owners of an archive have left, and its present owner has not restored yet.
 ///

@@ -1,5 +1,5 @@
+import ArchiveFormat
 package import Environment
-import RecordLog
 
 /// A restore that has begun and not finished: the cluster setting `archive.restore`, as `ID:ARCHIVE-ID:read` or `ID:ARCHIVE-ID:write`.
 ///

@@ -1,5 +1,5 @@
+package import ArchiveFormat
 package import Environment
-package import RecordLog
 
 /// How one topic is restored from the archive: what each partition gets, what it loses, and the settings that the new topic needs.
 package struct TopicRestore: Sendable {

@@ -40,7 +40,7 @@ package struct AbortIndex: Hashable, Sendable {
     }
 
     /// - Parameter path: below the data directory. It keeps a file that was copied from another partition or segment from being used.
-    func encoded(for path: String) -> [UInt8] {
+    package func encoded(for path: String) -> [UInt8] {
         var writer = LogByteWriter(capacity: 64 + spans.count * Self.spanBytes)
         writer.write(Self.magic)
         writer.write(Self.version)
@@ -57,7 +57,7 @@ package struct AbortIndex: Hashable, Sendable {
     }
 
     /// Nil if the bytes are damaged, have another version, or were written for another path.
-    init?(decoding bytes: [UInt8], for path: String) {
+    package init?(decoding bytes: [UInt8], for path: String) {
         guard var reader = ByteReader(checksummed: bytes), reader.read(UInt32.self) == Self.magic, reader.read(UInt16.self) == Self.version,
             let length = reader.read(UInt16.self), reader.readBytes(Int(length))?.elementsEqual(path.utf8) == true,
             let base = reader.read(Int64.self), let end = reader.read(Int64.self), let complete = reader.read(Int64.self), base <= end,

@@ -1,7 +1,7 @@
-import KafkaRecords
+package import KafkaRecords
 
 /// Finds aborted transactions in successive batches.
-struct AbortScanner: Sendable {
+package struct AbortScanner: Sendable {
     /// For each producer whose transaction has no marker yet, the offset of its first batch.
     private var open: [Int64: Int64] = [:]
     /// In the order of their markers.
@@ -10,7 +10,7 @@ struct AbortScanner: Sendable {
     var hasOpenTransactions: Bool { !open.isEmpty }
 
     /// The aborted transactions that have both records and their marker in `batches`.
-    static func spans(in batches: [RecordBatch]) throws(RecordsError) -> [AbortedSpan] {
+    package static func spans(in batches: [RecordBatch]) throws(RecordsError) -> [AbortedSpan] {
         var scanner = AbortScanner()
         for batch in batches { try scanner.take(batch) }
         return scanner.spans

@@ -1,13 +1,13 @@
 import CChecksums
 
 /// Reads what ``LogByteWriter`` wrote. A read returns nil if too few bytes are left.
-struct ByteReader {
+package struct ByteReader {
     private let bytes: [UInt8]
     private var position = 0
     private let end: Int
 
     /// - Returns: nil if the CRC-32C in the last four bytes is not that of the bytes before it.
-    init?(checksummed bytes: [UInt8]) {
+    package init?(checksummed bytes: [UInt8]) {
         guard bytes.count >= 4 else { return nil }
         let end = bytes.count - 4
         let (checksum, stored) = bytes.withUnsafeBytes {
@@ -19,16 +19,16 @@ struct ByteReader {
     }
 
     /// Bytes not yet read, without the checksum.
-    var left: Int { end - position }
+    package var left: Int { end - position }
 
-    mutating func read<Value: FixedWidthInteger & BitwiseCopyable>(_ type: Value.Type) -> Value? {
+    package mutating func read<Value: FixedWidthInteger & BitwiseCopyable>(_ type: Value.Type) -> Value? {
         guard left >= MemoryLayout<Value>.size else { return nil }
         let value = bytes.withUnsafeBytes { Value(bigEndian: $0.loadUnaligned(fromByteOffset: position, as: Value.self)) }
         position += MemoryLayout<Value>.size
         return value
     }
 
-    mutating func readBytes(_ count: Int) -> ArraySlice<UInt8>? {
+    package mutating func readBytes(_ count: Int) -> ArraySlice<UInt8>? {
         guard count >= 0, left >= count else { return nil }
         defer { position += count }
         return bytes[position..<position + count]

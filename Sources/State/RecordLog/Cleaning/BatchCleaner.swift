@@ -1,10 +1,10 @@
-import Environment
-import KafkaRecords
-import NIOCore
+package import Environment
+package import KafkaRecords
+package import NIOCore
 
 /// Decides which records compaction retains, on disk or in the archive. The first pass collects the keys of the batches that were never
 /// compacted. The second pass filters all batches in order, from the start of the log.
-struct BatchCleaner {
+package struct BatchCleaner {
     private let rules: CleaningRules
     private let cleanedUpTo: Int64
     private let mutant: Mutant?
@@ -12,9 +12,9 @@ struct BatchCleaner {
     /// Producers that have records in a transaction whose marker has not been seen yet.
     private var writing: Set<Int64> = []
     /// Aborted transactions that the rules may not list: those within the archived object whose batches come next.
-    var alsoAborted = AbortedRanges()
+    package var alsoAborted = AbortedRanges()
 
-    init(_ rules: CleaningRules, cleanedUpTo: Int64, mutant: Mutant?) {
+    package init(_ rules: CleaningRules, cleanedUpTo: Int64, mutant: Mutant?) {
         (self.rules, self.cleanedUpTo, self.mutant) = (rules, cleanedUpTo, mutant)
         keys = KeyOffsets(bytesMax: rules.keyBytesMax)
     }
@@ -23,7 +23,7 @@ struct BatchCleaner {
 
     /// Collects the keys of a batch.
     /// - Returns: the offset of the first record whose key did not fit in memory, where this compaction ends. Nil if all keys fit.
-    mutating func learn(_ batch: RecordBatch) throws(RecordsError) -> Int64? {
+    package mutating func learn(_ batch: RecordBatch) throws(RecordsError) -> Int64? {
         guard batch.header.nextOffset > cleanedUpTo, !batch.header.isControl, !isAborted(batch.header) else { return nil }
         var end: Int64?
         try batch.forEachRecord(limit: rules.batchBytesMax) { record in
@@ -35,7 +35,7 @@ struct BatchCleaner {
     }
 
     /// The batch with only its retained records, or nil if it has none.
-    mutating func rest(of batch: RecordBatch) throws(RecordsError) -> ByteBuffer? {
+    package mutating func rest(of batch: RecordBatch) throws(RecordsError) -> ByteBuffer? {
         // A marker gets its delete horizon only once no records of its transaction are left.
         let endsRecords = batch.header.isControl && writing.remove(batch.header.producerID) != nil
         if batch.header.isTransactional, !batch.header.isControl { writing.insert(batch.header.producerID) }

@@ -50,7 +50,7 @@ package struct LogCopy: Sendable {
     private let endOffset: Int64
     private let bytesMax: Int
 
-    /// Spare capacity for the footer that ``ArchiveObject`` appends.
+    /// Spare capacity for the footer of an archived object.
     private static let labelBytes = 1024
 
     init(searches: [LogSearch], offset: Int64, endOffset: Int64, bytesMax: Int) {

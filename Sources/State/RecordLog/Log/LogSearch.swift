@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 import KafkaRecords
 import NIOCore
 
@@ -26,9 +26,12 @@ package struct LogSearch: Sendable {
         batchBytesMax = log.configuration.limits.searchBytesMax
     }
 
-    /// Creates a search in a segment that is not part of the log, such as a ``ColdSegment``.
-    init(_ reader: SegmentReader, startOffset: Int64, batchBytesMax: Int) {
-        segments = [reader]
+    /// Creates a search in a segment that is not part of the log, such as the local copy of an archived object.
+    package init(
+        _ file: any DiskFile, of disk: any Disk, offsets: Range<Int64>, size: Int64, index: SegmentIndex, startOffset: Int64,
+        batchBytesMax: Int
+    ) {
+        segments = [SegmentReader(file, of: disk, offsets: offsets, size: size, index: index)]
         self.startOffset = startOffset
         self.batchBytesMax = batchBytesMax
         isOfLog = false

@@ -4,7 +4,7 @@ import Algorithms
 ///
 /// It is derived from the segment file, kept in memory while the segment is in use, and written next to it at checkpoints. An entry is only
 /// the starting point of a scan. Memory is bounded: at the limit, every second entry is dropped and the interval doubles.
-struct SegmentIndex: Hashable, Sendable {
+package struct SegmentIndex: Hashable, Sendable {
     /// A batch of the segment.
     struct Entry: Hashable, Sendable {
         /// The batch's base offset minus the segment's base offset.
@@ -26,7 +26,7 @@ struct SegmentIndex: Hashable, Sendable {
     /// Entries kept (16 bytes each). At the limit every second one is dropped: a scan then reads up to twice as far.
     static let countMax = 4096
 
-    init(interval: Int) { self.interval = max(1, interval) }
+    package init(interval: Int) { self.interval = max(1, interval) }
 
     /// - Returns: nil if the entries are not ascending, too many, or reach beyond what is covered.
     init?(entries: [Entry], coveredBytes: Int64, maxTimestamp: Int64, interval: Int) {
@@ -41,7 +41,7 @@ struct SegmentIndex: Hashable, Sendable {
     }
 
     /// Indexes the next batch. The caller rolls the segment before offsets or positions exceed 32 bits.
-    mutating func note(relativeOffset: Int64, size: Int, maxTimestamp: Int64) {
+    package mutating func note(relativeOffset: Int64, size: Int, maxTimestamp: Int64) {
         if coveredBytes - Int64(entries.last?.position ?? 0) >= Int64(interval), let offset = UInt32(exactly: relativeOffset),
             let position = UInt32(exactly: coveredBytes)
         {

@@ -50,18 +50,18 @@ struct SegmentReader: Sendable {
     }
 
     /// Creates a reader for the local copy of archived records.
-    init(_ copy: ColdCopy, in file: any DiskFile, of disk: any Disk) {
+    init(_ file: any DiskFile, of disk: any Disk, offsets: Range<Int64>, size: Int64, index: SegmentIndex) {
         self.disk = disk
         directory = file.path
-        id = SegmentID(baseOffset: copy.start.offset)
-        endOffset = copy.end.offset
-        size = copy.size
-        maxTimestamp = copy.index.maxTimestamp
+        id = SegmentID(baseOffset: offsets.lowerBound)
+        endOffset = offsets.upperBound
+        self.size = size
+        maxTimestamp = index.maxTimestamp
         // The real offset is unknown. This lower bound forces a scan for the maximum if the log starts inside the object.
-        maxTimestampOffset = copy.start.offset
-        indexInterval = copy.index.interval
+        maxTimestampOffset = offsets.lowerBound
+        indexInterval = index.interval
         self.file = file
-        index = copy.index
+        self.index = index
         indexFileCovers = 0
         mayHaveIndexFile = false
     }

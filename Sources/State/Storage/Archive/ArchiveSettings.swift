@@ -1,4 +1,4 @@
-package import RecordLog
+package import ArchiveFormat
 
 /// A topic's tiered storage settings.
 package struct ArchiveSettings: Hashable, Sendable {
@@ -39,26 +39,16 @@ package struct ArchiveReport: Hashable, Sendable {
     /// The number of objects in the archive.
     package var objects: Int
     /// The approximate number of bytes that are waiting for upload.
-    package var waitingBytes: Int64
+    package var waitingBytes: Int64 = 0
     /// How long this node has had the oldest record that is waiting; zero if none is.
     package var oldestWaiting: Duration = .zero
     /// Why the last use of the object store failed; nil if it succeeded.
     package var trouble: String?
-}
 
-/// What a node may do in the object store at the moment.
-package struct ArchiveAccess: Sendable {
-    package let store: OwnedArchive
-    /// nil if the cluster is not known to own the archive.
-    let scope: OwnedArchive.Scope?
-    /// Whether the archive is known to be another cluster's, or ahead of this one.
-    let isBarred: Bool
-    /// Why the node cannot write; nil if it can, or is still finding out.
-    package let obstacle: String?
+    package static let withoutArchive =
+        "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
 
-    package init(_ store: OwnedArchive, obstacle: String?) {
-        let scope = store.scope
-        (self.store, self.scope, self.obstacle) = (store, scope, obstacle)
-        isBarred = scope == nil && store.standing.isBarred
+    package init(_ archive: PartitionArchive, trouble: String?) {
+        (bytes, objects, self.trouble) = (archive.byteCount, archive.segments.count, trouble)
     }
 }

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import KafkaRecords
 import NIOCore
@@ -83,9 +84,8 @@ enum ArchivingCommand: PartitionCommand {
 
     // MARK: - Replay
 
-    /// - Parameter compactor: the leader's compactor of the archive, if it exists.
     /// - Returns: false if the disk is full. Replaying the entry again later gives the same result.
-    func replay(_ entry: LogEntry, in partition: PartitionState, compactor: ArchiveCompactor?) -> Bool {
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         let log = partition.log
         switch self {
         case .noteArchived(let segment, let aborted):
@@ -98,23 +98,17 @@ enum ArchivingCommand: PartitionCommand {
             let replaced = partition.image.archive.names(within: segment.baseOffset..<segment.endOffset)
             partition.image.archive.replace(by: segment)
             if partition.image.archive.segment(holding: segment.endOffset - 1) == segment {
-                partition.leadership?.noteObsolete(replaced.filter { $0 != segment.name })
-                if let leadership = partition.leadership, partition.usesManifest {
-                    leadership.rewrittenOffsets.append(segment.baseOffset..<segment.endOffset)
-                }
+                partition.leadership?.archiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
             }
             partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
             partition.image.archive.noteCleaned(upTo: offset)
             partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
-            partition.leadership?.noteObsolete(partition.image.archive.segments.map(\.name))
-            partition.leadership?.hasLeftArchive = true
-            partition.leadership?.rewrittenOffsets = [0..<Int64.max]
+            let objects = partition.image.archive.segments.map(\.name)
             partition.image.archive.removeAll()
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
-            partition.leadership?.mustTidyArchive = true
-            compactor?.cancel()
+            partition.leadership?.archiver?.handle(.archiveLeft(objects))
         case .advanceLocalStart(let offset):
             let end = partition.mutant == .unarchivedDropped ? offset : partition.image.archive.endOffset ?? log.startOffset
             log.advanceLogStart(to: min(offset, end), epochStart: partition.logStart)

@@ -1,5 +1,5 @@
+import ArchiveFormat
 import Environment
-import RecordLog
 
 /// Decides which copies of archived records one core keeps, and how much it downloads at a time.
 ///

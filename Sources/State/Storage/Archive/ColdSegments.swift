@@ -1,3 +1,4 @@
+import ArchiveFormat
 package import Environment
 import KafkaProtocol
 import NIOCore
@@ -64,7 +65,7 @@ package final class ColdSegments {
         let key = Key(group: partition.group, segment: segment)
         if let entry = cache.entry(of: key, at: offset.map { max($0, segment.baseOffset) }) { return done(open(entry, of: partition)) }
         guard startDownload(segment, at: offset, of: partition) else {
-            return done(.failure(failures[key]?.error ?? .archiveUnavailable(PartitionArchiver.withoutArchive)))
+            return done(.failure(failures[key]?.error ?? .archiveUnavailable(ArchiveReport.withoutArchive)))
         }
         // The running download may be that of another part.
         downloads[key]?.waiting.append { [self] in findOrDownload(segment, at: offset, of: partition, done: done) }
@@ -151,7 +152,7 @@ package final class ColdSegments {
             removeFiles(of: cache.insert(copy, of: key.group, at: environment.clock.now), on: environment.retrievalLane)
             (failures[key], lastFailureCause) = (nil, nil)
         case .missing:
-            PartitionRecovery(partition: partition).noteMissedByRead(key.segment.name)
+            partition.leadership?.archiver?.handle(.readMissed(key.segment.name))
             noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
         case .damaged(let cause): noteFailure(of: key, in: partition, .corrupt(cause), isDefect: true)
         case .failed(let error): noteFailure(of: key, in: partition, error, isDefect: false)
@@ -253,5 +254,5 @@ private struct ColdDownload: Sendable {
 
 extension StorageError {
     /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
-    init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
+    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
 }

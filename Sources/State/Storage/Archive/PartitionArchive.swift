@@ -1,9 +1,9 @@
 import Algorithms
+package import ArchiveFormat
 import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
-package import RecordLog
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
 package struct PartitionArchive: Hashable, Sendable {
@@ -14,7 +14,7 @@ package struct PartitionArchive: Hashable, Sendable {
     /// Whether the partition has been restored from an earlier cluster's archive.
     var isRestored = false
     /// No two archived records below this offset have the same key.
-    private(set) var cleanedUpTo: Int64 = 0
+    package private(set) var cleanedUpTo: Int64 = 0
 
     package init() {}
 
@@ -48,7 +48,7 @@ package struct PartitionArchive: Hashable, Sendable {
 
     mutating func removeAll() { (segments, startOffset, cleanedUpTo, byteCount) = ([], 0, 0, 0) }
 
-    func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
+    package func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
 
     /// Removes the segments that are entirely below an offset.
     /// - Returns: whether any segment was removed.
@@ -64,7 +64,7 @@ package struct PartitionArchive: Hashable, Sendable {
     }
 
     /// The segment that contains an offset, or else the first segment after it.
-    func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
+    package func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
 
     /// The names of the segments that lie entirely within a range of offsets.
     func names(within offsets: Range<Int64>) -> [ArchivedName] {
@@ -83,7 +83,7 @@ package struct PartitionArchive: Hashable, Sendable {
     /// Whether an object of this partition is obsolete, judging by its name: it was deleted or replaced, or another leader uploaded the
     /// same records.
     /// - Parameter epoch: the caller's leader epoch. A later leader may have uploaded objects that this node does not know of.
-    func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
+    package func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
         if object.endOffset <= logStart { return true }
         guard object.epoch <= epoch, object.baseOffset < endOffset ?? logStart else { return false }
         return segment(holding: object.baseOffset)?.name != object

@@ -1,9 +1,11 @@
+package import ArchiveFormat
 import Environment
+package import KafkaRecords
 import NIOCore
 import RecordLog
 
 /// A partition's state, rebuilt from an earlier cluster's archive. The records stay in the archive, and the local log continues after them.
-struct RestoredPartition: Sendable {
+package struct RestoredPartition: Sendable {
     var snapshot: PartitionSnapshot
     /// The first batches of the local log: those that stay of an object that the recovery point cuts, and then an abort marker for each
     /// transaction that is still open. No coordinator would end these transactions.
@@ -30,61 +32,75 @@ struct RestoredPartition: Sendable {
     }
 }
 
-/// A leader's job of restoring its partition. It is valid for one leadership.
-final class PartitionRestorer {
-    private let partition: PartitionState
-    /// Kept while the store is unavailable, so that the next attempt goes on from there.
-    private var scan: RestoreScan?
+/// Builds a ``RestoredPartition`` from archived objects, in the order of their offsets.
+package struct RestoredPartitionBuilder: Sendable {
+    private let startOffset: Int64
+    private let abortedMax: Int
+    private var image = PartitionImage()
+    private var epochs = EpochTable()
+    /// The batches before the cut in the object that is cut. They go into the local log, so that the archive holds only whole objects.
+    private var kept: [RecordBatch] = []
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    /// - Parameter abortedMax: once the image lists this many aborted transactions, it drops those that lie within a single object.
+    package init(startOffset: Int64, abortedMax: Int) { (self.startOffset, self.abortedMax) = (startOffset, abortedMax) }
 
-    /// Scans the next objects. After the last ones, it proposes that the partition begins with what it has found.
-    /// - Parameter done: gets the error, if any. Call this again for as long as the partition is to be restored.
-    func run(from store: any ObjectStore, epoch: Int32, done: @escaping (StorageError?) -> Void) {
-        let (place, rules, before) = (partition.settings.place, rules, scan.take())
-        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> (RestoreScan?, StorageError?) in
-            var scan = before
-            do {
-                if scan == nil { scan = try RestoreScan(place, rules, in: store) }
-                try scan?.step(in: store)
-                return (scan, nil)
+    /// Adds a whole object.
+    /// - Parameter batches: may be empty if the object has no transactions.
+    package mutating func append(_ label: ArchiveLabel, batches: [RecordBatch]) throws(RecordsError) {
+        let segment = label.segment
+        try noteTransactions(in: batches)
+        image.archive.append(segment, logStart: image.archive.endOffset ?? startOffset)
+        image.requireFeatureLevel(segment.featureLevel)
+        // Records that compaction removed before the first batch may be of any earlier epoch.
+        epochs.begin(segment.generation == 0 ? label.firstEpoch : 0, at: segment.baseOffset)
+        if image.transactions.isDueForIndexing(perSegment: abortedMax) { image.indexAborted(nextAt: segment.endOffset) }
+        // The epoch's exact start is unknown. A later start is safe: no client sees the previous epoch end too early.
+        epochs.begin(label.lastEpoch, at: segment.endOffset)
+    }
+
+    /// Ends the partition inside the object with these batches.
+    package mutating func end(with batches: [RecordBatch], below cut: Int64) throws(RecordsError) {
+        kept = batches.filter { $0.header.nextOffset > startOffset && $0.header.baseOffset < cut }
+        try noteTransactions(in: batches.filter { $0.header.baseOffset < cut })
+    }
+
+    private mutating func noteTransactions(in batches: [RecordBatch]) throws(RecordsError) {
+        for batch in batches where batch.header.isTransactional {
+            let header = batch.header
+            if header.isControl {
+                let commits = if case .commit = try batch.controlMarker() { true } else { false }
+                image.endTransaction(of: header, serial: 0, commits: commits)
+            } else {
+                image.note(ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: true)
+            }
+        }
+    }
+
+    /// - Parameters:
+    ///   - epoch: the epoch of the leader that restores the partition.
+    ///   - now: milliseconds since the Unix epoch.
+    package func result(epoch: Int32, at now: Int64) -> RestoredPartition {
+        var image = image
+        let localStart = image.archive.endOffset ?? min(startOffset, kept.first?.header.baseOffset ?? .max)
+        var batches = ByteBuffer()
+        for batch in kept { batches.writeImmutableBuffer(batch.bytes) }
+        var offset = kept.last?.header.nextOffset ?? localStart
+        for (id, state) in image.producers.sortedByID where state.transactionStart != nil {
+            do throws(RecordsError) {
+                let marker = try RecordBatch.endOfTransaction(
+                    .abort(coordinatorEpoch: 0), producerID: id, producerEpoch: state.epoch, timestamp: now, baseOffset: offset,
+                    leaderEpoch: epoch)
+                image.endTransaction(of: try RecordBatchHeader(parsing: marker), serial: 0, commits: false)
+                batches.writeImmutableBuffer(marker)
             } catch {
-                if case .unavailable? = error as? ObjectStoreError { return (scan, StorageError(ofArchive: error)) }
-                // Begin again with the manifest: the archive's owner may have replaced an object that is missing now.
-                return (nil, error as? StorageError ?? StorageError(ofArchive: error))
+                violated("encoding a transaction marker must not fail: \(error)")
             }
-        } done: { [self] scan, failure in
-            guard partition.leadership?.epoch == epoch else { return done(nil) }
-            self.scan = scan
-            guard let scan, scan.isFinished, failure == nil else { return done(failure) }
-            propose(scan.result(epoch: epoch, at: partition.environment.clock.wallTime.milliseconds), done)
+            offset += 1
         }
-    }
-
-    private var rules: RestoreScan.Rules {
-        let (settings, index) = (partition.settings.archive ?? ArchiveSettings(), Int(partition.settings.place.partition))
-        return RestoreScan.Rules(
-            recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
-            ownerEpoch: settings.restoredOwnerEpoch,
-            abortedMax: partition.replica.featureLevel >= .abortIndex ? partition.limits.recordLog.abortedPerSegment : .max,
-            downloadBytesMax: 4 * Int64(partition.limits.archive.objectBytesMax), mutant: partition.mutant)
-    }
-
-    private func propose(_ restored: RestoredPartition, _ done: @escaping (StorageError?) -> Void) {
-        let (needed, level) = (restored.snapshot.image.featureLevel, partition.replica.featureLevel)
-        guard needed <= level else {
-            return done(.archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)"))
-        }
-        do throws(StorageError) {
-            try partition.propose(ArchivingCommand.restore(restored.encoded)) { [self] _ in
-                scan = nil
-                // The partition has accepted no records yet, so none are in flight.
-                partition.leadership?.nextOffset = partition.log.endOffset
-                partition.leadership?.seenByRetention = partition.log.endOffset
-                done(nil)
-            }
-        } catch {
-            done(error)
-        }
+        // The new cluster has no record of the producer ids that were assigned, so forget the old producers.
+        image.producers = ProducerTable()
+        image.archive.isRestored = true
+        return RestoredPartition(
+            snapshot: PartitionSnapshot(startOffset: localStart, endOffset: localStart, epochs: epochs, image: image), batches: batches)
     }
 }

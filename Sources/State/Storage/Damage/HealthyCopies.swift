@@ -6,7 +6,7 @@ import Replication
 
 /// Finds an intact copy of a partition's records: on the other replicas, and then in tiered storage.
 struct HealthyCopies {
-    let partition: PartitionState
+    let partition: PartitionView
     let peers: any RepairPeers
 
     struct Outcome {
@@ -51,7 +51,7 @@ struct HealthyCopies {
         guard !partition.isRemoved, offsets.lowerBound >= archive.startOffset, let segment = archive.segment(holding: offsets.lowerBound)
         else { return done(.noHealthyCopy) }
         guard archive.cleanedUpTo >= cleanedUpTo else { return done(.unavailable) }
-        partition.cold.findOrDownload(segment, of: partition) { [partition] copy in
+        partition.findOrDownload(segment) { [partition] copy in
             guard case .success(let copy) = copy, !partition.isRemoved else { return done(.unavailable) }
             let covered = offsets.clamped(to: offsets.lowerBound..<segment.endOffset)
             RepairSource.readVerified(covered, of: partition, by: partition.search(in: copy), bytesMax: bytesMax, done: done)

@@ -2,9 +2,9 @@ import RecordLog
 
 /// The damage that a replica knows of, and the way to find it again after a restart.
 package struct KnownDamage {
-    private let partition: PartitionState
+    private let partition: PartitionView
 
-    package init(_ partition: Partition) { self.partition = partition.state }
+    package init(_ partition: Partition) { self.partition = partition.state.view }
 
     /// One range of offsets for each damaged segment.
     package var offsets: [Range<Int64>] { partition.log.newestDamage.map(\.offsets) }

@@ -8,7 +8,7 @@ import Replication
 /// A *probe* looks for a healthy copy of one damaged range. It is repeated as long as there is damage: it moves the leadership to that
 /// copy, and keeps it there. After a successful probe, a *rewrite* creates the segment's next generation.
 final class PartitionRepair {
-    let partition: PartitionState
+    let partition: PartitionView
     private let copies: HealthyCopies
     /// Called when a probe or a rewrite has ended, so that the owner can start the next one.
     private let changed: () -> Void
@@ -33,7 +33,7 @@ final class PartitionRepair {
     /// Requests share a connection with Raft's votes and heartbeats, so a response stays small.
     private static let pieceBytesMax = 256 << 10
 
-    init(_ partition: PartitionState, peers: any RepairPeers, changed: @escaping () -> Void) {
+    init(_ partition: PartitionView, peers: any RepairPeers, changed: @escaping () -> Void) {
         (self.partition, self.changed) = (partition, changed)
         copies = HealthyCopies(partition: partition, peers: peers)
     }

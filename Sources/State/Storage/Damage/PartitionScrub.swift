@@ -13,14 +13,14 @@ package final class PartitionScrub {
         case finished
     }
 
-    private let partition: PartitionState
+    private let partition: PartitionView
     /// Nil until the manifest is checked.
     private var place: ScrubPlace?
     private let disputes: ReplicaDisputes
     /// The batches that are verified, but not compared yet.
     private var verified: (batches: [BatchChecksum], bytes: Int64) = ([], 0)
 
-    package init(_ partition: Partition, disputes: ReplicaDisputes) { (self.partition, self.disputes) = (partition.state, disputes) }
+    package init(_ partition: Partition, disputes: ReplicaDisputes) { (self.partition, self.disputes) = (partition.state.view, disputes) }
 
     /// Verifies the next piece. It runs on the thread that writes checkpoints, and so never sees a file half written.
     /// - Parameter done: called on this core, perhaps at once.

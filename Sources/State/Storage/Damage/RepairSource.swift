@@ -6,13 +6,18 @@ import Replication
 
 /// A partition's replica as the source from which another replica repairs its files.
 package struct RepairSource {
-    private let partition: PartitionState
+    private let partition: PartitionView
     private let compactor: PartitionCompactor
+    private let snapshotter: PartitionSnapshotter
+    private let agreement: CompactionAgreement
 
     /// How long after its last request another replica counts as damaged. It repeats its requests more often than this.
     private static let damagedFor: Duration = .seconds(12)
 
-    package init(_ partition: Partition) { (self.partition, compactor) = (partition.state, partition.compactor) }
+    package init(_ partition: Partition) {
+        self.partition = partition.state.view
+        (compactor, snapshotter, agreement) = (partition.compactor, partition.snapshotter, partition.compactionAgreement)
+    }
 
     /// - Parameter done: called on this core.
     package func respond(to request: RepairRequest, of node: NodeID, done: @escaping (RepairResponse) -> Void) {
@@ -49,18 +54,18 @@ package struct RepairSource {
         guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }
-            guard CompactionAgreement(partition: partition).prepareToAdd(members) else { return .unavailable }
+            guard agreement.prepareToAdd(members) else { return .unavailable }
         } else if partition.leader != nil {
             return .unavailable
         }
-        let state = PartitionSnapshotter(partition: partition).ownerState(mark.configuration, partition.image)
+        let state = snapshotter.ownerState(mark.configuration, partition.image)
         return .manifest(partition.log.encodedManifest(applied: AppliedPosition(mark.position), ownerState: state))
     }
 
     /// Reads the first batches of a range of offsets for a repair.
     /// - Parameter done: called on this core.
     static func readVerified(
-        _ offsets: Range<Int64>, of partition: PartitionState, by search: LogSearch, bytesMax: Int, done: @escaping (RepairResponse) -> Void
+        _ offsets: Range<Int64>, of partition: PartitionView, by search: LogSearch, bytesMax: Int, done: @escaping (RepairResponse) -> Void
     ) {
         partition.runSearch(search) { search throws(RecordLogError) -> RepairResponse in
             let read = try search.read(from: offsets.lowerBound, upTo: offsets.upperBound, maxBytes: bytesMax, minOneBatch: true)

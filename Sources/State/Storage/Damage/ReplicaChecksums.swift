@@ -5,7 +5,7 @@ import Replication
 
 /// Gets the checksums of a partition's batches from its replicas.
 struct ReplicaChecksums {
-    let partition: PartitionState
+    let partition: PartitionView
     /// Unowned, because it keeps the completions of pending requests.
     unowned let peers: any RepairPeers
 
@@ -18,7 +18,7 @@ struct ReplicaChecksums {
 
     /// Lists the first batches of a range in this replica.
     /// - Parameter done: gets nil if they cannot be read. The log has then noted any damage.
-    static func read(_ offsets: Range<Int64>, of partition: PartitionState, done: @escaping (ChecksumList?) -> Void) {
+    static func read(_ offsets: Range<Int64>, of partition: PartitionView, done: @escaping (ChecksumList?) -> Void) {
         partition.runSearch(ComparedLog(partition.log).search(in: offsets)) { search throws(RecordLogError) -> ChecksumList in
             try search.checksums(in: offsets)
         } done: { result in

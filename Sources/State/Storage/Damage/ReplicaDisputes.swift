@@ -7,7 +7,7 @@ import Replication
 /// Each replica judges only its own copy. One that a majority outvotes marks its batches as damaged, and `SegmentRepairs` replaces them.
 package final class ReplicaDisputes {
     private final class Dispute {
-        let partition: PartitionState
+        let partition: PartitionView
         /// What the next round examines.
         var offsets: Range<Int64>
         /// Where the current round continues; nil between rounds.
@@ -18,7 +18,7 @@ package final class ReplicaDisputes {
         /// Nil until this replica has seen a difference in a round.
         var problem: NodeProblem?
 
-        init(_ partition: PartitionState, offsets: Range<Int64>) { (self.partition, self.offsets) = (partition, offsets) }
+        init(_ partition: PartitionView, offsets: Range<Int64>) { (self.partition, self.offsets) = (partition, offsets) }
     }
 
     let peers: any RepairPeers
@@ -43,10 +43,10 @@ package final class ReplicaDisputes {
     package var openOffsets: [RaftGroupID: Range<Int64>] { disputes.mapValues(\.offsets) }
 
     /// Has these offsets compared with all other voters.
-    package func open(_ offsets: Range<Int64>, of partition: Partition) { open(offsets, in: partition.state) }
+    package func open(_ offsets: Range<Int64>, of partition: Partition) { open(offsets, in: partition.state.view) }
 
-    func open(_ offsets: Range<Int64>, in partition: PartitionState) {
-        if let known = disputes[partition.group], known.partition === partition {
+    func open(_ offsets: Range<Int64>, in partition: PartitionView) {
+        if let known = disputes[partition.group], known.partition == partition {
             if offsets.lowerBound < known.offsets.lowerBound, known.position != nil { known.firstOpen = offsets.lowerBound }
             known.offsets = min(known.offsets.lowerBound, offsets.lowerBound)..<max(known.offsets.upperBound, offsets.upperBound)
         } else {
@@ -134,7 +134,7 @@ package final class ReplicaDisputes {
         environment.cores.wake(core: core)
     }
 
-    private static func describe(_ difference: ReplicaComparison.Difference, in partition: PartitionState) -> NodeProblem {
+    private static func describe(_ difference: ReplicaComparison.Difference, in partition: PartitionView) -> NodeProblem {
         let nodes = "node " + difference.nodes.map { "\($0)" }.joined(separator: " and node ")
         let remedy =
             switch difference.verdict {

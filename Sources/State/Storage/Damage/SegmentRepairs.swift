@@ -33,16 +33,16 @@ package final class SegmentRepairs {
     package func watch(_ partition: Partition) {
         let partition = partition.state
         partition.log.damageFound = { [weak self, weak partition] damage in
-            if let partition { self?.found(damage, in: partition) }
+            if let partition { self?.found(damage, in: partition.view) }
         }
-        for damage in partition.log.damage { found(damage, in: partition) }
+        for damage in partition.log.damage { found(damage, in: partition.view) }
     }
 
-    private func found(_ damage: SegmentDamage, in partition: PartitionState) {
+    private func found(_ damage: SegmentDamage, in partition: PartitionView) {
         guard !partition.isRemoved else { return }
         foundCount += 1
         environment.log(.error, "\(partition.name): \(damage.offsetsText) cannot be read on this node: \(damage.cause)")
-        if repairs[partition.group]?.partition !== partition {
+        if repairs[partition.group]?.partition != partition {
             repairs[partition.group] = PartitionRepair(partition, peers: peers) { [weak self] in self?.changed() }
         }
         repairs[partition.group]?.damageFound()

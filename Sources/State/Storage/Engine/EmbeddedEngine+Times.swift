@@ -26,7 +26,7 @@ extension EmbeddedEngine {
     package func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in
-            guard let partition = partitions[place.group]?.state else { return .known(nil) }
+            guard let partition = partitions[place.group]?.state.view else { return .known(nil) }
             if let time = Self.timeInArchive(at: place.offset, of: partition) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
@@ -40,14 +40,14 @@ extension EmbeddedEngine {
     }
 
     /// The approximate time of a record that only the archive has; nil for any other record.
-    private static func timeInArchive(at offset: Int64, of partition: PartitionState) -> RecordTime? {
+    private static func timeInArchive(at offset: Int64, of partition: PartitionView) -> RecordTime? {
         guard offset < partition.log.startOffset, let segment = partition.image.archive.segment(holding: max(offset, partition.logStart))
         else { return nil }
         return RecordTime(milliseconds: segment.maxTimestamp, isExact: false)
     }
 
     /// - Parameter near: the result if the file cannot be read. Consumers learn of that failure from their own reads.
-    private static func search(forTimeAt offset: Int64, of partition: PartitionState, near: RecordTime) -> RecordTimeLookup {
+    private static func search(forTimeAt offset: Int64, of partition: PartitionView, near: RecordTime) -> RecordTimeLookup {
         let offset = max(offset, partition.logStart)
         let (search, finished) = partition.detachedSearch(from: offset)
         let (environment, group, logEnd) = (partition.environment, partition.group, partition.log.endOffset)

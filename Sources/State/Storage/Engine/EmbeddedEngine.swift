@@ -14,7 +14,10 @@ package final class EmbeddedEngine: StorageEngine {
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    package init() {}
+    private let archiverType: any PartitionArchiving.Type
+
+    /// - Parameter archiver: the implementation of tiered storage.
+    package init(archiver: any PartitionArchiving.Type) { archiverType = archiver }
 
     package var count: Int { partitions.count }
 
@@ -22,6 +25,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
+        partition.archiverType = archiverType
         (partitions[partition.group], sorted) = (partition, nil)
     }
 

@@ -38,11 +38,13 @@ package final class FutureLeaderEpochs {
     package func raise(above epoch: Int32, in partition: Partition) {
         let state = partition.state
         let floor = Term(afterLossAt: state.environment.clock.wallTime)
-        guard state.mayBeRolledBack, let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else { return }
+        guard partition.mayBeRolledBack, let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else {
+            return
+        }
         // A leader that was replaced without noticing must not depose its successor.
         state.replica.confirmLeadership { isConfirmed in
             guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: floor) else { return }
-            state.mayBeRolledBack = false
+            partition.mayBeRolledBack = false
             state.environment.log(
                 .warning,
                 "\(state.name): a client knows leader epoch \(epoch), but the partition has only reached \(leadership.epoch), so the epoch "

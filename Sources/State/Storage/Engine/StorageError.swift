@@ -42,7 +42,7 @@ package enum StorageError: Error, Equatable, Sendable {
     case recordsLost(Range<Int64>)
 
     /// The error's message, or the name of the case if it has none.
-    var cause: String {
+    package var cause: String {
         switch self {
         case .corrupt(let why), .archiveUnavailable(let why): why
         default: "\(self)"

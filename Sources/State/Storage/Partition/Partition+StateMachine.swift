@@ -68,7 +68,7 @@ extension Partition: StateMachine {
         case .abortIndex: AbortIndexer.replayIndexing(in: state)
         case .retention(let command): retention.replay(command)
         case .compaction(let command): if command.replay(on: &state.image) { snapshotOnlyThrough = entry.index }
-        case .archive(let command): return command.replay(entry, in: state, compactor: activeArchiver?.compactor)
+        case .archive(let command): return command.replay(entry, in: state)
         case .publishing(let command): command.replay(on: &state.image)
         }
         return true
@@ -83,8 +83,10 @@ extension Partition: StateMachine {
         switch role {
         case .leader(let term):
             // Clients may know this leader epoch from before a restore, so no record may get it again.
-            if term <= state.lostTermMax, replica.renewLeadership(after: state.lostTermMax) { break }
+            if term <= lostTermMax, replica.renewLeadership(after: lostTermMax) { break }
             state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
+            startArchiverIfNeeded()
+            activeArchiver?.handle(.leadershipBegan)
         case .readOnly(let term): state.changeRole(to: .readOnly(lastTerm: term))
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
@@ -95,9 +97,7 @@ extension Partition: StateMachine {
         // Each leader logs an empty entry before it accepts records, so the first leader has applied exactly one.
         let hadLeader = state.mutant == .emptyPartitionAcceptsAnySequence ? state.log.endOffset > 0 : replica.applied > LogIndex(1)
         let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
-        let leadership = PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
-        leadership.mustTidyArchive = hasArchive
-        return leadership
+        return PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
     }
 
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }

@@ -11,11 +11,17 @@ package import Replication
 package final class Partition {
     let state: PartitionState
     package let producers: PartitionProducers
-    private lazy var abortLookup = AbortIndexLookup(state)
+    private lazy var abortLookup = AbortIndexLookup(state.view)
     private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
-    package private(set) lazy var compactor = PartitionCompactor(state, aborts: abortLookup)
-    /// Every change of role discards it. See ``archiver``.
-    var activeArchiver: PartitionArchiver?
+    package private(set) lazy var compactor = PartitionCompactor(state.view, aborts: abortLookup)
+    /// Set by the engine.
+    var archiverType: (any PartitionArchiving.Type)?
+    /// Every change of role discards it. See ``archiving``.
+    var activeArchiver: (any PartitionArchiving)?
+    /// The terms up to this one may have been used in a history that a restore has discarded.
+    private(set) var lostTermMax = Term.zero
+    /// Whether the replica is older than this process, and `FutureLeaderEpochs` has not raised its leader epoch yet.
+    var mayBeRolledBack = false
     /// The last entry that dropped aborted transactions because all members had compacted their records away.
     package internal(set) var snapshotOnlyThrough = LogIndex.zero
 
@@ -36,24 +42,29 @@ package final class Partition {
     var markers: MarkerWriter { MarkerWriter(partition: state, producers: producers) }
     var reader: ReplicaReader { ReplicaReader(partition: state, aborts: abortLookup) }
     var offsets: OffsetLookup { OffsetLookup(partition: state) }
-    var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: state) }
+    var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: state, producers: producers) }
     package var retention: PartitionRetention { PartitionRetention(partition: state) }
     package var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
     package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
-    package var recovery: PartitionRecovery { PartitionRecovery(partition: state) }
-    package var inspector: PartitionInspector { PartitionInspector(partition: state) }
+    package var inspector: PartitionInspector { PartitionInspector(partition: state.view) }
 
     /// nil if the partition does not use tiered storage.
-    package var archiver: PartitionArchiver? {
-        if activeArchiver == nil, hasArchive { activeArchiver = PartitionArchiver(state, aborts: abortIndexer) }
+    package var archiving: (any PartitionArchiving)? {
+        startArchiverIfNeeded()
         return activeArchiver
+    }
+
+    func startArchiverIfNeeded() {
+        guard activeArchiver == nil, hasArchive else { return }
+        activeArchiver = archiverType?.init(ArchiveSource(state, aborts: abortIndexer))
+        state.leadership?.archiver = activeArchiver
     }
 
     /// nil if the topic is not compacted.
     var compactionReport: CompactionReport? { settings.compaction == nil ? nil : compactor.report }
 
     /// nil if the partition does not use tiered storage.
-    package var archiveReport: ArchiveReport? { hasArchive ? archiver?.report : nil }
+    package var archiveReport: ArchiveReport? { hasArchive ? archiving?.report : nil }
 
     // MARK: - Interface for the node
 
@@ -84,20 +95,20 @@ package final class Partition {
 
     /// Whether the partition has objects in the archive, or will have.
     package var hasArchive: Bool { state.hasArchive }
-    /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
-    package var ownsArchive: Bool { state.hasArchive && state.mayChangeArchive }
+    /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
+    package var isToBeRestored: Bool { state.isToBeRestored }
     /// The next checkpoint removes the files of dropped segments.
     package var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
 
     package func configure(_ settings: PartitionSettings) {
         state.settings = settings
-        if settings.compaction == nil { activeArchiver?.compactor.cancel() }
+        if settings.compaction == nil { activeArchiver?.handle(.compactionDisabled) }
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime
         state.log.configuration.indexIntervalBytes = settings.indexIntervalBytes
     }
 
-    /// Notes since when records have been waiting for the archive. Call it on every replica, once per ``PartitionArchiver/interval``.
+    /// Notes since when records have been waiting for the archive. Call it on every replica, once a second.
     package func noteUnarchived(at now: Instant) {
         let end = state.uploadsRecords ? (isLeading ? activeArchiver?.manifestEnd : nil) ?? state.archiveEnd : .max
         state.unarchived.note(end: highWatermark, archivedEnd: end, at: now)
@@ -108,8 +119,8 @@ package final class Partition {
     ///   - isFromDisk: the replica existed before the node started.
     ///   - restoredAt: when the data directory was last restored from a backup.
     package func noteOrigin(isFromDisk: Bool, restoredAt: WallTime?) {
-        state.mayBeRolledBack = isFromDisk
-        state.lostTermMax = restoredAt.map(Term.init(afterLossAt:)) ?? .zero
+        mayBeRolledBack = isFromDisk
+        lostTermMax = restoredAt.map(Term.init(afterLossAt:)) ?? .zero
     }
 
     /// Limits how many bytes of the newest records the partition keeps in memory.

@@ -6,7 +6,7 @@ package import RecordLog
 
 /// Exposes a replica's state and records to the simulator's checks and to tests, whatever the replica's role.
 package struct PartitionInspector {
-    let partition: PartitionState
+    let partition: PartitionView
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
     package var replicatedState: ByteBuffer {

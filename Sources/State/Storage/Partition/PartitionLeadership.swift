@@ -1,7 +1,6 @@
 import DequeModule
 import Environment
 package import Raft
-import RecordLog
 
 /// A replica's current role in its partition.
 enum PartitionRole {
@@ -40,9 +39,6 @@ final class PartitionLeadership {
         var done: (Result<Int64, StorageError>) -> Void
     }
 
-    /// Whether the leader has found that the store has what the partition has logged as archived.
-    enum ArchiveCheck { case pending, refilling, passed }
-
     let epoch: Int32
     /// When this node took over from another leader; nil if it is the partition's first leader.
     private let tookOver: Instant?
@@ -61,33 +57,12 @@ final class PartitionLeadership {
     /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can
     /// be read.
     var seenByRetention: Int64
-    /// The last stable offset of the newest recovery point that this leader knows to be in the archive.
-    var recoveryStableOffset: Int64 = 0
-    /// Archived objects that a read has not found, until the next audit.
-    var missedObjects: [ArchivedName] = []
-    /// Archived objects that are known not to exist.
-    var absentObjects: [ArchivedName] = []
-    /// When the last audit ended, or else when the auditor first saw this leadership; nil before that.
-    var lastAudit: (at: Instant, isComplete: Bool)?
-    /// What the partition's status says about ``absentObjects``.
-    var missingObjects: String?
     var rolls = SharedRolls()
     var compaction = CompactionAgreement.Reports()
     /// The log end when the leadership began.
     let inheritedEnd: Int64
-    /// The archive may hold objects that are no longer needed, and that only a listing finds.
-    var mustTidyArchive = false
-    /// Objects that have left the partition's archive. ``ArchiveTidier`` takes them from here.
-    var obsoleteObjects: [ArchivedName] = []
-    /// Objects that may be in the store although they are not logged.
-    var strayObjects: Set<ArchivedName> = []
-    /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
-    var archiveRemovals = 0
-    /// The offsets of the objects that have replaced others since the last write of the manifest began.
-    var rewrittenOffsets: [Range<Int64>] = []
-    var archiveCheck = ArchiveCheck.pending
-    /// The topic has disabled tiered storage during this leadership.
-    var hasLeftArchive = false
+    /// nil until the partition uses tiered storage. The ``Partition`` owns it.
+    weak var archiver: (any PartitionArchiving)?
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)
@@ -99,12 +74,6 @@ final class PartitionLeadership {
         ages = LogAges(end: nextOffset, at: now)
         seenByRetention = nextOffset
         inheritedEnd = nextOffset
-    }
-
-    func noteObsolete(_ objects: [ArchivedName]) {
-        guard !objects.isEmpty else { return }
-        obsoleteObjects += objects
-        archiveRemovals += 1
     }
 
     /// Calls `done` when every batch that is now in flight is committed, or has failed.

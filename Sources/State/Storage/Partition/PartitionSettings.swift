@@ -1,6 +1,6 @@
+package import ArchiveFormat
 package import Environment
 import KafkaProtocol
-package import RecordLog
 
 /// The topic settings that a partition applies itself.
 package struct PartitionSettings: Hashable, Sendable {

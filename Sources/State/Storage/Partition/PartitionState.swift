@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import NIOCore
 import Raft
@@ -5,9 +6,10 @@ import RecordLog
 import Replication
 import Synchronization
 
-/// What all parts of a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry.
+/// What the parts that change a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry. The other
+/// parts get a ``PartitionView``, and tiered storage gets an ``ArchiveSource``.
 ///
-/// It refers to no part. A part's callback can therefore hold it strongly, and may outlive the partition.
+/// It retains no part. A part's callback can therefore hold it strongly, and may outlive the partition.
 final class PartitionState {
     let group: RaftGroupID
     let environment: any NodeEnvironment
@@ -21,14 +23,9 @@ final class PartitionState {
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
-    var batchesOfFormerLeaders = BatchesOfFormerLeaders()
     var unarchived = UnarchivedTimes()
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
-    /// The terms up to this one may have been used in a history that a restore has discarded.
-    var lostTermMax = Term.zero
-    /// Whether the replica is older than this process, and `FutureLeaderEpochs` has not raised its leader epoch yet.
-    var mayBeRolledBack = false
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Unowned, because the replica owns the partition.
@@ -68,7 +65,9 @@ final class PartitionState {
     var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
 
     /// Whether the partition has objects in the archive, or will have.
-    var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || leadership?.mustTidyArchive == true }
+    var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || leadership?.archiver?.mayHaveLeftovers == true }
+
+    var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
 
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
     var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
@@ -7,17 +8,18 @@ import Node
 import RecordLog
 import Storage
 import Testing
+import TieredStorage
 
 @testable import Simulator
 
-/// Clusters that are started from a backup of the owner's data. See ``ScriptedCluster`` for the role of the mutants.
+/// Clusters that are started from a backup of the owner's data.
 @Suite struct ArchiveBackupTests {
     /// Two runs of one seed and one script end with the same disks, so the second is a backup of the first. It is not running yet.
     private func originalAndBackup(
-        mutant: Mutant? = nil, mergesFrom: Int = 32, script: (ScriptedCluster) throws -> Void = { _ in }
+        mergesFrom: Int = 32, script: (ScriptedCluster) throws -> Void = { _ in }
     ) throws -> (ScriptedCluster, ScriptedCluster) {
         let both = try (0..<2).map { _ in
-            let cluster = try ScriptedCluster.archiving(mutant: mutant) { limits in
+            let cluster = try ScriptedCluster.archiving { limits in
                 (limits.objectBytesMax, limits.mergeObjectsMin, limits.keepInherited) = (1 << 20, mergesFrom, .seconds(600))
             }
             try cluster.createPartition(on: [1], configs: ["retention.ms": "-1", "retention.bytes": "-1"])
@@ -39,14 +41,12 @@ import Testing
         try copy.run(for: .seconds(3))
     }
 
-    @Test(arguments: [nil, Mutant.archiveMarkIgnored])
-    func aBackupWritesAndDeletesNothingOnceTheOriginalHasRunAgain(mutant: Mutant?) throws {
-        let (original, copy) = try originalAndBackup(mutant: mutant)
+    @Test func aBackupWritesAndDeletesNothingOnceTheOriginalHasRunAgain() throws {
+        let (original, copy) = try originalAndBackup()
         try original.configure("log.retention.ms", "-1")
         try original.run(for: .seconds(2))
         let before = original.bucket.objects
         try work(in: copy)
-        guard mutant == nil else { return #expect(original.bucket.objects != before) }
         #expect(try copy.flush(id: 2).failing > 0 && copy.problems(on: 1) == [.archiveAhead])
         try copy.commit(.deleteTopic(id: copy.world.topics[0].id))
         try copy.run(for: .seconds(2))
@@ -56,13 +56,11 @@ import Testing
     }
 
     /// The original has taken no recovery point since the backup, so the mark is the same.
-    @Test(arguments: [nil, Mutant.newerManifestOverwritten])
-    func aBackupNoticesObjectsThatWereUploadedSince(mutant: Mutant?) throws {
-        let (original, copy) = try originalAndBackup(mutant: mutant)
+    @Test func aBackupNoticesObjectsThatWereUploadedSince() throws {
+        let (original, copy) = try originalAndBackup()
         try original.archiveRecords(2)
         let before = original.bucket.objects
         try work(in: copy)
-        guard mutant == nil else { return #expect(try original.bucket.manifest(of: original.place)?.endOffset != 5) }
         #expect(copy.problems(on: 1) == [.archiveAhead])
         // The cluster remembers it, although the partition's own records now pass those in the archive.
         try copy.appendRecords(5)

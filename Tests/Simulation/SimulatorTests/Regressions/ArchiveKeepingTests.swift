@@ -1,14 +1,14 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaProtocol
 import NIOCore
-import RecordLog
 import Storage
 import Testing
 
 @testable import Simulator
 
-/// The objects that a cluster keeps for a while although it no longer uses them. See ``ScriptedCluster`` for the role of the mutants.
+/// The objects that a cluster keeps for a while although it no longer uses them.
 @Suite struct ArchiveKeepingTests {
     private let keep: Duration = .seconds(12)
 
@@ -16,13 +16,12 @@ import Testing
         try PartitionManifest.read(cluster.place, ownerEpoch: 1, in: cluster.bucket)
     }
 
-    @Test(arguments: [nil, Mutant.inheritedObjectsDeletedAtOnce])
-    func aRestoreThatSkippedAGapCanBeRepeatedWhenTheObjectIsBack(mutant: Mutant?) throws {
+    @Test func aRestoreThatSkippedAGapCanBeRepeatedWhenTheObjectIsBack() throws {
         let old = try ScriptedCluster.withArchivedRecords()
         let (objects, hidden) = (old.recordObjects, old.recordObjects[3])
         let content = try old.bucket.read(hidden)
         old.bucket.lose(hidden)
-        let hasty = try old.restored(mutant: mutant, limits: { $0.keepInherited = keep }, origin: { $0.skipsGaps = true })
+        let hasty = try old.restored(limits: { $0.keepInherited = keep }, origin: { $0.skipsGaps = true })
         try hasty.awaitManifest(end: 5)
         try hasty.archiveRecords(1)
         // The next leader knows the time only from the manifest.
@@ -30,9 +29,7 @@ import Testing
         try hasty.run(for: .seconds(2))
         try #require(hasty.replica(on: 1)?.logStart == 4)
         old.bucket.replace(hidden, content)
-        let isKept = try Set(objects).isSubset(of: old.recordObjects) && earlierManifest(in: old) != nil
-        #expect(isKept == (mutant == nil))
-        guard mutant == nil else { return }
+        #expect(try Set(objects).isSubset(of: old.recordObjects) && earlierManifest(in: old) != nil)
         let careful = try old.restored(seed: 6, origin: { ($0.ownerEpoch, $0.epoch) = (1, 3000) })
         try careful.awaitManifest(end: 5)
         #expect(careful.replica(on: 1)?.logStart == 0 && careful.problems(on: 1).isEmpty)
@@ -54,8 +51,8 @@ import Testing
         #expect(try old.recordObjects.isEmpty && earlierManifest(in: old) == nil && old.bucket.violation == nil)
     }
 
-    private func merging(mutant: Mutant? = nil) throws -> (ScriptedCluster, inputs: [String]) {
-        let cluster = try ScriptedCluster.archiving(mutant: mutant) {
+    private func merging() throws -> (ScriptedCluster, inputs: [String]) {
+        let cluster = try ScriptedCluster.archiving {
             ($0.objectBytesMax, $0.mergeObjectsMin, $0.keepReplaced) = (1 << 20, 3, keep)
         }
         try cluster.createPartition(on: [1], configs: ["retention.ms": "-1", "retention.bytes": "-1"])
@@ -67,10 +64,9 @@ import Testing
         return (cluster, inputs)
     }
 
-    @Test(arguments: [nil, Mutant.replacedObjectsDeletedAtOnce])
-    func mergedObjectsStayForThoseWhoHaveReadAnEarlierManifest(mutant: Mutant?) throws {
-        let (cluster, inputs) = try merging(mutant: mutant)
-        #expect(Set(inputs).isSubset(of: cluster.recordObjects) == (mutant == nil))
+    @Test func mergedObjectsStayForThoseWhoHaveReadAnEarlierManifest() throws {
+        let (cluster, inputs) = try merging()
+        #expect(Set(inputs).isSubset(of: cluster.recordObjects))
         try cluster.run(for: keep)
         #expect(cluster.recordObjects.count == 1)
     }

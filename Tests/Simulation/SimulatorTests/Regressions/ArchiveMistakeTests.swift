@@ -1,8 +1,8 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import Node
-import RecordLog
 import Replication
 import Storage
 import Testing

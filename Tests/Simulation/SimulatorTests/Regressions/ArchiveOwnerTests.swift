@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Authentication
 import Authorization
 import ClusterMetadata
@@ -12,13 +13,12 @@ import Testing
 
 @testable import Simulator
 
-/// What clusters write to the archive and delete from it. See ``ScriptedCluster`` for the role of the mutants.
+/// What clusters write to the archive and delete from it.
 @Suite struct ArchiveOwnerTests {
     // MARK: - Ownership
 
-    @Test(arguments: [nil, Mutant.formerOwnerKeepsWriting])
-    func anOldClusterThatComesBackWritesAndDeletesNothingAndSaysSo(mutant: Mutant?) throws {
-        let old = try ScriptedCluster.withArchivedRecords(mutant: mutant)
+    @Test func anOldClusterThatComesBackWritesAndDeletesNothingAndSaysSo() throws {
+        let old = try ScriptedCluster.withArchivedRecords()
         old.kill(1)
         let new = try old.restored()
         try new.run(until: "the partition is restored") { new.replica(on: 1)?.highWatermark == 5 }
@@ -30,7 +30,6 @@ import Testing
         try old.appendRecords(4)
         try old.deleteRecords(before: 9)
         try old.run(for: .seconds(10))
-        guard mutant == nil else { return #expect(old.bucket.objects != before) }
         #expect(old.problems(on: 1).contains(.archiveNotOwned))
         #expect(old.replica(on: 1)?.archiveReport?.trouble?.contains("belongs to cluster") == true)
         try old.commit(.deleteTopic(id: old.world.topics[0].id))
@@ -39,11 +38,11 @@ import Testing
     }
 
     /// The takeover comes before each of the old owner's requests in turn, while it deletes records.
-    @Test(arguments: [nil, Mutant.ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest])
-    func aClusterThatTakesOverFindsEveryObjectThatTheManifestNames(mutant: Mutant?) throws {
+    @Test func aClusterThatTakesOverFindsEveryObjectThatTheManifestNames() throws {
         var (losses, deletions) = (0, 0)
+        var outcomes: Set<[Int]> = []
         for moment in 0..<20 {
-            let old = try ScriptedCluster.withArchivedRecords(mutant: mutant)
+            let old = try ScriptedCluster.withArchivedRecords()
             let (bucket, place, seen) = (old.bucket, old.place, Recorded<[String]>())
             let counted = Recorded<SimulatedStore.Request>()
             let requests = old.recordRequests { _, request in
@@ -59,10 +58,13 @@ import Testing
             }
             try old.deleteRecords(before: 3)
             try old.run(for: .seconds(3))
+            outcomes.formUnion(seen.all.map { [$0.count, old.recordObjects.count] })
             losses += seen.all.joined().count { bucket.objects[$0] == nil }
             deletions += requests.all.count { if case .remove = $0 { true } else { false } }
         }
-        #expect(deletions > 0 && (losses == 0) == (mutant == nil))
+        #expect(deletions > 0 && losses == 0)
+        // Named and stored objects: takeovers came before the new manifest, between it and the check of the owner, and after that check.
+        #expect(outcomes == [[5, 5], [2, 5], [2, 2]])
     }
 
     @Test(arguments: [true, false])
@@ -100,9 +102,8 @@ import Testing
         try cluster.awaitManifest(end: 5)
     }
 
-    @Test(arguments: [nil, Mutant.formerOwnerKeepsWriting])
-    func aClusterAtAnOlderFeatureLevelStopsWhenARestoreTakesItsArchive(mutant: Mutant?) throws {
-        let old = try ScriptedCluster.archiving(mutant: mutant, isOld: true)
+    @Test func aClusterAtAnOlderFeatureLevelStopsWhenARestoreTakesItsArchive() throws {
+        let old = try ScriptedCluster.archiving(isOld: true)
         try old.createPartition(on: [1])
         try old.archiveRecords(2)
         try old.bucket.handOver(to: "other")
@@ -112,7 +113,6 @@ import Testing
         try old.run(for: .seconds(2))
         try old.deleteRecords(before: 2)
         try old.run(for: .seconds(2))
-        guard mutant == nil else { return #expect(old.bucket.objects != before) }
         #expect(old.problems(on: 1) == [.archiveNotOwned])
         try old.commit(.deleteTopic(id: old.world.topics[0].id))
         try old.run(for: .seconds(2))
@@ -215,16 +215,15 @@ import Testing
         #expect(manifest.topics.map(\.id) == (finishes ? [] : [old.place.topicID]))
     }
 
-    @Test(arguments: [nil, Mutant.obsoleteObjectsOnlyListed])
-    func objectsAreDeletedAlthoughTheStoreListsNothing(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster.withArchivedRecords(mutant: mutant)
+    @Test func objectsAreDeletedAlthoughTheStoreListsNothing() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
         cluster.store.listNothing()
         try cluster.deleteRecords(before: 3)
         try cluster.run(for: .seconds(3))
-        #expect(cluster.recordObjects.count == (mutant == nil ? 2 : 5))
+        #expect(cluster.recordObjects.count == 2)
         try cluster.commit(.deleteTopic(id: cluster.world.topics[0].id))
         try cluster.run(for: .seconds(3))
-        #expect(cluster.bucket.objects.keys.contains { $0.contains("topics/") } == (mutant != nil))
+        #expect(!cluster.bucket.objects.keys.contains { $0.contains("topics/") })
         #expect(cluster.bucket.violation == nil)
     }
 
@@ -278,14 +277,14 @@ import Testing
         #expect(try cluster.bucket.manifest(of: cluster.place)?.startOffset == 3)
     }
 
-    @Test(arguments: [nil, Mutant.lostManifestPageKept])
-    func aNewLeaderWritesLostPartsOfTheManifestAgain(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster.withArchivedRecords(mutant: mutant)
+    @Test func aNewLeaderWritesLostPartsOfTheManifestAgain() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
         cluster.bucket.lose(try #require(cluster.bucket.objects.keys.sorted().first { $0.hasSuffix(".page") }))
+        #expect(throws: ArchiveObjectError.self) { try cluster.bucket.manifest(of: cluster.place) }
         cluster.kill(1)
         cluster.start(1)
         try cluster.run(for: .seconds(5))
-        #expect(((try? cluster.bucket.manifest(of: cluster.place))?.segments.count == 5) == (mutant == nil))
+        #expect(try cluster.bucket.manifest(of: cluster.place)?.segments.count == 5)
     }
 
     @Test func theManifestHasSettingsUsersAndACLsButNoPasswords() throws {

@@ -1,19 +1,18 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import Node
-import RecordLog
 import Storage
 import Testing
 
 @testable import Replication
 @testable import Simulator
 
-/// When records are uploaded, and what that costs. See ``ScriptedCluster`` for the role of the mutants.
+/// When records are uploaded, and what that costs.
 @Suite struct ArchiveUploadTests {
-    @Test(arguments: [nil, Mutant.archiveDelayRestarted])
-    func theDelayIsABoundAlthoughTheLeaderKeepsRestarting(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster.archiving(nodes: 3, mutant: mutant) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
+    @Test func theDelayIsABoundAlthoughTheLeaderKeepsRestarting() throws {
+        let cluster = try ScriptedCluster.archiving(nodes: 3) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
         try cluster.createPartition(on: [1])
         // A recovery point would upload the record too. None can be taken while an archived partition has no leader.
         var offline = cluster.world.compacted
@@ -24,10 +23,11 @@ import Testing
         cluster.isolate(3)
         try cluster.appendRecords(1)
         try cluster.run(for: .seconds(5))
+        try #require(cluster.recordObjects.isEmpty, "the restart must come while the record waits")
         cluster.kill(1)
         cluster.start(1)
         try cluster.run(for: .seconds(5))
-        #expect(try cluster.bucket.manifest(of: cluster.place)?.endOffset == (mutant == nil ? 1 : 0))
+        #expect(try cluster.bucket.manifest(of: cluster.place)?.endOffset == 1)
     }
 
     @Test func recordsWaitForTheDelayAndTheirAgeSurvivesAFailover() throws {

@@ -1,9 +1,9 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import NIOCore
 import Node
-import RecordLog
 import Storage
 import Testing
 import TransactionCoordinator
@@ -15,8 +15,8 @@ import TransactionCoordinator
     private static let copies = ManifestCopies.names(of: RecoveryPoint.file(ownerEpoch: 1).name)
 
     /// One node, whose every batch becomes an object at once. It returns after the first recovery point.
-    private func cluster(interval: Duration, configs: [String: String] = [:], mutant: Mutant? = nil) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant) { profile in
+    private func cluster(interval: Duration, configs: [String: String] = [:]) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 1) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits) = (true, false)
             profile.limits.archive.auditInterval = .seconds(30)
             (profile.limits.archive.objectBytesMax, profile.limits.archive.delayMax) = (1, interval)
@@ -96,10 +96,9 @@ import TransactionCoordinator
     }
 
     /// A restore would drop the second value of the key, so the first must stay.
-    @Test(arguments: [nil, Mutant.compactionPassesRecoveryPoint])
-    func transactionsAfterThePointReplaceNoArchivedRecord(mutant: Mutant?) throws {
+    @Test func transactionsAfterThePointReplaceNoArchivedRecord() throws {
         let configs = ["cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"]
-        let cluster = try cluster(interval: .seconds(40), configs: configs, mutant: mutant)
+        let cluster = try cluster(interval: .seconds(40), configs: configs)
         let producer = ProducerIdentity(id: 7, epoch: 0)
         for number in 1...2 as ClosedRange<UInt64> {
             let batch = KeyedBatch(
@@ -111,7 +110,7 @@ import TransactionCoordinator
         }
         try cluster.run(for: .seconds(10))
         #expect(ends(of: cluster) == [0])
-        #expect((cluster.replica(on: 1)?.inspector.archiveCleanedUpTo == 0) == (mutant == nil))
+        #expect(cluster.replica(on: 1)?.inspector.archiveCleanedUpTo == 0)
         try cluster.run(until: "the next point lets the compaction go on") { cluster.replica(on: 1)?.inspector.archiveCleanedUpTo == 4 }
     }
 }

@@ -1,12 +1,13 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
 import Node
-import RecordLog
 import Storage
 import Synchronization
 import Testing
+import TieredStorage
 
 @testable import Simulator
 
@@ -36,7 +37,7 @@ extension ScriptedCluster {
     /// objects.
     /// - Parameter isOld: it stays at the feature level of Martlet 0.2.0 until ``upgrade()``.
     static func archiving(
-        nodes: Int = 1, seed: UInt64 = 1, mutant: Mutant? = nil, isOld: Bool = false, entriesKept: Int = 0,
+        nodes: Int = 1, seed: UInt64 = 1, isOld: Bool = false, entriesKept: Int = 0,
         adjust: (inout ArchiveLimits) -> Void = { _ in }
     ) throws -> ScriptedCluster {
         var limits = ArchiveLimits()
@@ -44,7 +45,7 @@ extension ScriptedCluster {
         (limits.keepInherited, limits.keepReplaced) = (.zero, .zero)
         limits.heartbeatInterval = .seconds(86_400)
         adjust(&limits)
-        let cluster = try ScriptedCluster(nodes: nodes, seed: seed, mutant: mutant) { profile in
+        let cluster = try ScriptedCluster(nodes: nodes, seed: seed) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
             (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (entriesKept, .seconds(1))
             if isOld { (profile.traffic.carrying, profile.duration) = (.untilUpgrade, .seconds(100_000_000)) }
@@ -58,8 +59,8 @@ extension ScriptedCluster {
     }
 
     /// A cluster of one node with five archived records.
-    static func withArchivedRecords(mutant: Mutant? = nil) throws -> ScriptedCluster {
-        let cluster = try archiving(mutant: mutant)
+    static func withArchivedRecords() throws -> ScriptedCluster {
+        let cluster = try archiving()
         try cluster.createPartition(on: [1])
         try cluster.appendRecords(5)
         try cluster.awaitManifest(end: 5)
@@ -68,10 +69,10 @@ extension ScriptedCluster {
 
     /// A second cluster on the same prefix, which has restored this one's topic.
     func restored(
-        seed: UInt64 = 3, mutant: Mutant? = nil, takesOver: Bool = true, limits: (inout ArchiveLimits) -> Void = { _ in },
+        seed: UInt64 = 3, takesOver: Bool = true, limits: (inout ArchiveLimits) -> Void = { _ in },
         origin adjust: (inout ArchiveOrigin) -> Void = { _ in }
     ) throws -> ScriptedCluster {
-        let new = try ScriptedCluster.archiving(seed: seed, mutant: mutant, adjust: limits)
+        let new = try ScriptedCluster.archiving(seed: seed, adjust: limits)
         new.store.share(bucket)
         if takesOver { try bucket.handOver(to: "\(try #require(new.metadata(on: 1)).clusterID)") }
         var origin = ArchiveOrigin(topicID: place.topicID, epoch: 1000)

@@ -18,7 +18,7 @@ final class ScriptedCluster {
     let partition = RaftGroupID.firstPartition
 
     /// Returns when all nodes that are not `down` accept clients.
-    init(nodes: Int, down: Set<Int> = [], seed: UInt64 = 1, mutant: Mutant?, adjust: (inout Profile) -> Void = { _ in }) throws {
+    init(nodes: Int, down: Set<Int> = [], seed: UInt64 = 1, mutant: Mutant? = nil, adjust: (inout Profile) -> Void = { _ in }) throws {
         world = SimulatedWorld(seed: seed, mutant: mutant) { profile in
             profile = Profile()
             profile.nodes = nodes

@@ -1,10 +1,10 @@
+import ArchiveFormat
 import ArgumentParser
 import ClusterMetadata
 import ClusterTools
 import Environment
 import NodeConfig
 import ObjectStorage
-import RecordLog
 
 struct VerifyArchive: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

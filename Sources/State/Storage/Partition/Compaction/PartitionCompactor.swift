@@ -21,13 +21,13 @@ package struct CompactionSettings: Hashable, Sendable {
     }
 
     /// Records with this timestamp or a later one are too recent to compact.
-    func youngest(at now: WallTime) -> Int64 {
+    package func youngest(at now: WallTime) -> Int64 {
         let (time, overflow) = lagMin > 0 ? now.milliseconds.subtractingReportingOverflow(lagMin) : (.max, false)
         return overflow ? .min : time
     }
 
     /// How urgent a compaction is; nil if none is due.
-    func urgency(_ dirt: PartitionLog.Dirt, at now: WallTime) -> Double? {
+    package func urgency(_ dirt: PartitionLog.Dirt, at now: WallTime) -> Double? {
         if dirt.since >= 0, now.milliseconds - dirt.since > lagMax { return 1 + dirt.ratio }
         return dirt.ratio > dirtyRatioMin ? dirt.ratio : nil
     }
@@ -73,12 +73,12 @@ package struct CompactionBudget: Sendable {
 
 /// Compacts one replica's local log, so that only the newest record of each key stays. Each replica does this on its own schedule.
 package final class PartitionCompactor {
-    private let partition: PartitionState
+    private let partition: PartitionView
     private let aborts: AbortIndexLookup
     /// What compaction has done on this replica since the node started.
     package private(set) var tally = CleaningTally()
 
-    init(_ partition: PartitionState, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
+    init(_ partition: PartitionView, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
 
     private var log: PartitionLog { partition.log }
 
@@ -163,7 +163,7 @@ package final class PartitionCompactor {
 extension CleaningRules {
     /// The rules for compacting a partition's local log or its archive.
     init(
-        for partition: PartitionState, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
+        for partition: PartitionView, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
         _ budget: CompactionBudget
     ) {
         self.init(

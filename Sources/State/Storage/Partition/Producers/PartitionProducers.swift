@@ -12,6 +12,7 @@ package final class PartitionProducers {
     }
 
     private let partition: PartitionState
+    private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
     private var refusedBeginnings = RefusedBeginnings()
 
     init(_ partition: PartitionState) { self.partition = partition }
@@ -72,7 +73,7 @@ package final class PartitionProducers {
         guard let committed = partition.image.producers[batch.producerID], committed.epoch == batch.producerEpoch,
             partition.mutant != .overtakenBatchForgotten
         else { return nil }
-        let candidates = partition.batchesOfFormerLeaders.batches(of: batch.producerID, epoch: committed.epoch) + committed.batches
+        let candidates = batchesOfFormerLeaders.batches(of: batch.producerID, epoch: committed.epoch) + committed.batches
         // The sequence numbers of a finished transaction may now stand for other records.
         let start = batch.isTransactional ? known.transactionStart ?? .max : 0
         return candidates.last {
@@ -155,12 +156,15 @@ package final class PartitionProducers {
     /// Records a committed batch in the image.
     func replayBatch(_ header: RecordBatchHeader, opening number: UInt64?) {
         guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
-        partition.batchesOfFormerLeaders.willApply(
+        batchesOfFormerLeaders.willApply(
             header, to: partition.image.producers[header.producerID], at: partition.environment.clock.now)
         partition.image.note(
             ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional,
             number: number)
     }
+
+    /// Forgets what was learned from the entries that a snapshot has replaced.
+    func noteSnapshotInstalled() { batchesOfFormerLeaders = BatchesOfFormerLeaders() }
 
     /// Drops a producer's pending state if it has nothing in flight any more. Only the newest batch is compared, because the committed
     /// state has fewer batches if the producer expired in between.
@@ -181,7 +185,7 @@ package final class PartitionProducers {
     package func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
-        partition.batchesOfFormerLeaders.forgetOld(at: now)
+        batchesOfFormerLeaders.forgetOld(at: now)
         guard let leadership = partition.leadership else { return }
         leadership.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.ages.end(atLeast: expiration, before: now)

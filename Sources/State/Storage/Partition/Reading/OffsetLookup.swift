@@ -69,9 +69,9 @@ struct OffsetLookup {
             let isArchived = partition.settings.archive != nil || archiveEnd != nil
             done(.success(isArchived ? outcome(at: max(archiveEnd ?? 0, partition.logStart)) : .nothing))
         case .maxTimestamp:
-            TimestampSearch(partition: partition).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }
+            TimestampSearch(partition: partition.view).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }
         case .atOrAfter(let timestamp):
-            TimestampSearch(partition: partition).findRecord(atOrAfter: timestamp) {
+            TimestampSearch(partition: partition.view).findRecord(atOrAfter: timestamp) {
                 respond(to: query, with: $0, localStart: localStart, done)
             }
         case .endOfEpoch(let epoch):

@@ -1,8 +1,9 @@
+import ArchiveFormat
 import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
-import RecordLog
+package import RecordLog
 import Replication
 
 /// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
@@ -224,7 +225,7 @@ extension LogRead {
 }
 
 extension StorageError {
-    init(_ error: RecordLogError) {
+    package init(_ error: RecordLogError) {
         switch error {
         case .offsetOutOfRange(_, let start, let end): self = .offsetOutOfRange(logStart: start, logEnd: end)
         case .disk(let disk) where disk.kind == .tooManyFiles: self = .overloaded

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import RecordLog
 
@@ -5,7 +6,7 @@ import RecordLog
 ///
 /// The image has each object's largest timestamp, so only few objects are downloaded.
 struct TimestampSearch {
-    let partition: PartitionState
+    let partition: PartitionView
 
     /// A part of the partition that may hold the record.
     private enum Part {
@@ -69,7 +70,7 @@ struct TimestampSearch {
                 done(found.mapError { StorageError($0) })
             }
         case .archived(let segment):
-            partition.cold.findOrDownload(segment, of: partition) { copy in
+            partition.findOrDownload(segment) { copy in
                 switch copy {
                 case .failure(let error): done(.failure(error))
                 case .success(let copy): partition.runSearch(partition.search(in: copy), look) { done($0.mapError { StorageError($0) }) }

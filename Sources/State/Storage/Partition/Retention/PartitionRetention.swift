@@ -78,9 +78,7 @@ package struct PartitionRetention {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {
-            // A full disk does not wait for a store that is down.
-            let isChecked =
-                !partition.usesManifest || leadership.archiveCheck == .passed || isPressed && leadership.archiveCheck == .pending
+            let isChecked = leadership.archiver?.permitsLocalDeletion(isPressed: isPressed) ?? false
             if trustsArchive, isChecked { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
         } else if !partition.image.archive.segments.isEmpty {
             leaveArchive()
@@ -174,8 +172,8 @@ package struct PartitionRetention {
 
     /// Drops the records below an offset, and everything that the image says about them. Only replay may call it.
     func advanceLogStart(to offset: Int64) {
-        partition.leadership?.noteObsolete(partition.image.archive.names(within: 0..<max(0, offset)))
-        if partition.image.archive.removeBelow(offset), partition.settings.archive == nil { partition.leadership?.mustTidyArchive = true }
+        let deleted = partition.image.archive.names(within: 0..<max(0, offset))
+        if partition.image.archive.removeBelow(offset) { partition.leadership?.archiver?.handle(.objectsDeleted(deleted)) }
         log.advanceLogStart(to: offset)
         let logStart = partition.logStart
         log.forgetEpochs(below: logStart)

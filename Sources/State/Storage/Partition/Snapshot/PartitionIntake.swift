@@ -10,7 +10,7 @@ import Replication
 final class PartitionIntake: SnapshotIntake {
     let mark: SnapshotMark
     private var snapshot: PartitionSnapshot
-    private let partition: PartitionState
+    private let snapshotter: PartitionSnapshotter
     private(set) var stage: PartitionLog
     private var isSaving = false
     private var hasRecords = false
@@ -25,13 +25,14 @@ final class PartitionIntake: SnapshotIntake {
 
     /// - Parameter stageCleanedUpTo: ``cleanedUpTo`` of the snapshot for which `stage` got its records.
     init(
-        _ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of partition: PartitionState, stage: PartitionLog, stageCleanedUpTo: Int64 = 0
+        _ mark: SnapshotMark, _ snapshot: PartitionSnapshot, of snapshotter: PartitionSnapshotter, stage: PartitionLog,
+        stageCleanedUpTo: Int64 = 0
     ) {
         self.mark = mark
         self.snapshot = snapshot
-        self.partition = partition
+        self.snapshotter = snapshotter
         self.stage = stage
-        replacesRecords = PartitionSnapshotter(partition: partition).isReplaced(by: snapshot)
+        replacesRecords = snapshotter.isReplaced(by: snapshot)
         // Staged records can be as stale as the partition's own, or begin after them.
         if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
         // The stage was filled for an earlier snapshot that reached further than this one.
@@ -57,17 +58,17 @@ final class PartitionIntake: SnapshotIntake {
     }
 
     /// Resumes a snapshot that was saved before a restart; nil if the saved state is invalid or outdated.
-    convenience init?(resuming opened: PartitionLog.Opened, of partition: PartitionState) {
+    convenience init?(resuming opened: PartitionLog.Opened, of snapshotter: PartitionSnapshotter) {
         var bytes = opened.ownerState
         guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
-            snapshot.endOffset >= partition.highWatermark
+            snapshot.endOffset >= snapshotter.partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
-        self.init(mark, snapshot, of: partition, stage: opened.log, stageCleanedUpTo: snapshot.image.compaction.cleanedUpTo)
+        self.init(mark, snapshot, of: snapshotter, stage: opened.log, stageCleanedUpTo: snapshot.image.compaction.cleanedUpTo)
         hasRecords = true
     }
 
-    private var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: partition) }
+    private var partition: PartitionState { snapshotter.partition }
 
     /// The end of the partition's own records that it keeps.
     private var keptEnd: Int64 { replacesRecords ? 0 : partition.highWatermark }
@@ -239,7 +240,7 @@ final class PartitionIntake: SnapshotIntake {
         partition.log.finishInstall(result, logSnapshot, of: stage)
         invariant(!partition.isLeading, "a leader must not receive a snapshot")
         partition.image = snapshot.image
-        partition.batchesOfFormerLeaders = BatchesOfFormerLeaders()
+        snapshotter.producers.noteSnapshotInstalled()
         partition.waiters.wakeAll()
     }
 

@@ -7,6 +7,7 @@ import Replication
 /// Saves a partition's state in checkpoints, sends snapshots to lagging members, and begins to receive one.
 struct PartitionSnapshotter {
     let partition: PartitionState
+    let producers: PartitionProducers
 
     /// The directory of the *stage*, the log that collects the records of an incoming snapshot.
     static func stageDirectory(of directory: String) -> String { directory + ".incoming" }
@@ -96,10 +97,10 @@ struct PartitionSnapshotter {
             return nil
         }
         if let previous {
-            return PartitionIntake(mark, snapshot, of: partition, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
+            return PartitionIntake(mark, snapshot, of: self, stage: previous.stage, stageCleanedUpTo: previous.cleanedUpTo)
         }
         do throws(RecordLogError) {
-            return PartitionIntake(mark, snapshot, of: partition, stage: try openStage().log)
+            return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
         } catch {
             partition.environment.log(
                 .warning, "Raft group \(partition.group): the files left by an earlier snapshot are unusable: \(error)")
@@ -116,7 +117,7 @@ struct PartitionSnapshotter {
     private func beginIntakeWithEmptyStage(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot) -> PartitionIntake? {
         do throws(RecordLogError) {
             try PartitionLog.remove(partition.environment.disk, directory: Self.stageDirectory(of: partition.directory))
-            return PartitionIntake(mark, snapshot, of: partition, stage: try openStage().log)
+            return PartitionIntake(mark, snapshot, of: self, stage: try openStage().log)
         } catch {
             partition.environment.log(.error, "Raft group \(partition.group): cannot receive a snapshot: \(error)")
             return nil
@@ -134,7 +135,7 @@ struct PartitionSnapshotter {
         }
         do throws(RecordLogError) {
             let opened = try openStage()
-            if opened.applied != .none, let intake = PartitionIntake(resuming: opened, of: partition) { return intake }
+            if opened.applied != .none, let intake = PartitionIntake(resuming: opened, of: self) { return intake }
         } catch {
             // Its segments may have moved into the partition already.
             partition.environment.log(.debug, "\(stage) is no longer usable: \(error)")

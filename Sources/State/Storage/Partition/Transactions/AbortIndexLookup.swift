@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import RecordLog
 import Replication
@@ -9,7 +10,7 @@ import Replication
 final class AbortIndexLookup {
     typealias Lookup = Result<AbortIndex, RecordLogError>
 
-    private let partition: PartitionState
+    private let partition: PartitionView
     /// The lookups that wait for a rebuild, by the file's path.
     private var waiting: [String: [(Lookup) -> Void]] = [:]
     /// The index that was used last. It also keeps a full disk from making every fetch rebuild it.
@@ -17,7 +18,7 @@ final class AbortIndexLookup {
     /// Why the last rebuild failed. It is not repeated while that damage lasts.
     private var failure: (path: String, error: RecordLogError)?
 
-    init(_ partition: PartitionState) { self.partition = partition }
+    init(_ partition: PartitionView) { self.partition = partition }
 
     // MARK: - Lookups
 

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import Environment
 import RecordLog
 import Replication

@@ -1,0 +1,69 @@
+import ArchiveFormat
+import Storage
+
+/// The objects that may be in the store although the partition's list lacks them. Lasts for one leadership.
+///
+/// Replay and the jobs that write objects report them here. ``ManifestUpdater`` records that they are gone, and ``ArchiveTidier`` then
+/// deletes them.
+final class ObjectLedger {
+    /// Objects that have left the list, or will never be in it.
+    private var obsolete: [ArchivedName] = []
+    /// Objects that are not logged, but may still be.
+    private var strays: Set<ArchivedName> = []
+    /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
+    private(set) var removals = 0
+    /// The store may hold objects that are no longer needed, and that only a listing finds.
+    private(set) var needsListing = false
+    /// The topic has disabled tiered storage during this leadership.
+    private(set) var hasLeftArchive = false
+
+    // MARK: - Obsolete objects
+
+    func noteObsolete(_ objects: [ArchivedName]) {
+        guard !objects.isEmpty else { return }
+        obsolete += objects
+        removals += 1
+    }
+
+    /// Files of the manifest, too, are deleted only after its next write.
+    func noteObsoleteManifestFiles() { removals += 1 }
+
+    func takeObsolete() -> [ArchivedName] {
+        defer { obsolete = [] }
+        return obsolete
+    }
+
+    // MARK: - Strays
+
+    func noteStray(_ object: ArchivedName) { strays.insert(object) }
+
+    /// Forgets the strays that have been logged since, and makes those obsolete that never will be.
+    func judgeStrays(by archive: PartitionArchive, logStart: Int64, leaderEpoch: Int32) {
+        guard !strays.isEmpty else { return }
+        var void: [ArchivedName] = []
+        strays = strays.filter { stray in
+            if archive.segment(holding: stray.baseOffset)?.name == stray { return false }
+            // The first object of an archive may begin below the log start offset, and this leader may still log it.
+            let mayBeFirst = archive.segments.isEmpty && stray.epoch == leaderEpoch && stray.endOffset > logStart
+            guard !mayBeFirst, archive.isVoid(stray, logStart: logStart, seenBy: leaderEpoch) else { return true }
+            void.append(stray)
+            return false
+        }
+        noteObsolete(
+            void.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) })
+    }
+
+    func requestListing() { needsListing = true }
+
+    func beginListing() { needsListing = false }
+
+    // MARK: - Disabling tiered storage
+
+    func leaveArchive() { (hasLeftArchive, needsListing) = (true, true) }
+
+    /// Everything that the store listed has been deleted.
+    func noteEmptied() { (strays, needsListing) = ([], false) }
+
+    /// Tiered storage is enabled again. New uploads may get the names of obsolete objects, so these must not be deleted.
+    func reenterArchive() { (obsolete, hasLeftArchive, needsListing) = ([], false, true) }
+}
