@@ -81,6 +81,7 @@ let package = Package(
 
         // Environment and protocol
         module("Environment", [bytes]),
+        module("DisplayText", ["Environment"]),
         module("KafkaProtocol", [bytes]),
         module("KafkaMessages", ["KafkaProtocol", bytes]),
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
@@ -140,6 +141,10 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
                 "Replication", "ClusterMetadata", "Storage", "Gateway", "PeerCalls", bytes,
             ]),
+        module(
+            "ArchiveRestore",
+            ["Environment", "DisplayText", "KafkaProtocol", "RecordFormats", "RecordLog", "ClusterMetadata", "GroupCoordinator", bytes],
+            flags: settingsUnoptimised),
         module("NetworkErrors", [bytes, nioPosix]),
         module("NameResolution", [bytes, nioPosix]),
         module(
@@ -207,7 +212,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                "NameResolution", "ArchiveFormat", nioHTTP1,
+                "NameResolution", "DisplayText", "ArchiveRestore", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
@@ -215,14 +220,14 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing",
                 "NodeConfig",
-                "ClusterTools", "RecordFormats", bytes, logging,
+                "ClusterTools", "RecordFormats", "DisplayText", bytes, logging,
             ], flags: settingsUnoptimised),
         module(
             "NodeServer",
             [
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", bytes, logging, metrics, nioPosix,
+                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "DisplayText", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         executable(
             "martlet",
@@ -230,7 +235,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat",
+                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "DisplayText", "ArchiveRestore",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -300,14 +305,13 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "ClusterHealth",
                 "Journal", "ClusterMetadata", "Gateway", "Platform", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
                 "Browsing", "ClusterTools", "NodeServer", "martlet", "PeerCalls", "HTTPFetch", "ObjectStorage", argumentParser, bytes,
-                logging,
+                "DisplayText", logging,
             ]),
         tests(
             "SimulatorTests",
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "TieredStorage", bytes,
+                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveRestore", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
@@ -325,16 +329,13 @@ let package = Package(
 
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
-    "Base": ["Environment"],
+    "Base": ["Environment", "DisplayText"],
     "Base/C": ["CChecksums", "CExpat", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
-    "State": [
-        "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
-        "TransactionCoordinator",
-    ],
-    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node"],
+    "State": ["RecordLog", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator", "TransactionCoordinator"],
+    "Broker": ["ClusterHealth", "PeerCalls", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -357,8 +358,8 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "AdminHandlers",
-    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
+    "AdminHandlers", "ArchiveRestore",
+    "PeerCalls", "GroupAssignment", "RecordFormats",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

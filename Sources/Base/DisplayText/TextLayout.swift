@@ -14,7 +14,7 @@ package enum TextLayout {
 
     /// Numbered problems, each with what to do, or "all is well".
     /// - Parameter note: what could not be checked; nil if everything was.
-    static func problems(_ problems: [(text: String, remedy: String)], note: String?) -> [String] {
+    package static func problems(_ problems: [(text: String, remedy: String)], note: String?) -> [String] {
         var lines: [String] = []
         if let note { lines.append(note) }
         if problems.isEmpty { lines.append(note == nil ? "all is well" : "all is well as far as could be checked") }

@@ -1,49 +1,86 @@
 import ArchiveFormat
 import ClusterMetadata
-package import Environment
-package import KafkaClient
-package import ObjectStorage
+import DisplayText
+import Environment
+import RecordLog
 
 /// Makes a cluster the owner of its archive again: after a restore elsewhere, after its start from a backup, or on an empty prefix.
 ///
 /// This only checks and asks. The controller begins the next owner epoch, and the archive then follows this cluster's history.
-package struct ArchiveReclaim {
-    private let store: S3Store
-    private let target: RestoreTarget
-    private let clock: any Environment.Clock
-    private let report: (String) -> Void
+package struct ArchiveReclaim: ArchiveProcedure {
+    private enum Phase {
+        case checking
+        case watchingOwner(ArchiveOwner, OwnerCheck)
+        /// The owner is nil on an empty prefix.
+        case requestingEpoch(after: ArchiveOwner?)
+        case awaitingEpoch(after: ArchiveOwner?, deadline: Instant)
+        case flushing
+    }
 
     private static let waitMax: Duration = .seconds(60)
+    private static let pollInterval: Duration = .milliseconds(200)
+    private static let flushTimeMax: Duration = .seconds(3600)
 
-    package init(_ store: S3Store, for client: KafkaClient, clock: any Environment.Clock, report: @escaping (String) -> Void) async throws {
-        (self.store, self.clock, self.report) = (store, clock, report)
-        target = try await RestoreTarget(client, report: report)
-    }
+    private let context: RestoreContext
+    private let takesOver: Bool
+    private let acceptsLoss: Bool
+    private var phase = Phase.checking
+
+    private var store: any ObjectStore { context.store }
+    private var target: RestoreTarget { context.target }
 
     /// - Parameters:
     ///   - takesOver: go on although the owner is running.
     ///   - acceptsLoss: go on although the prefix is empty, or objects of this cluster are gone.
-    package func run(takesOver: Bool, acceptsLoss: Bool) async throws {
-        try await target.requirePlace(store.address)
-        if let owner = try ArchiveOwner.read(in: store) {
-            if owner.clusterID != target.clusterID || target.isOutdated {
-                try await take(from: owner, evenIfRunning: takesOver, acceptsLoss: acceptsLoss)
-            }
-        } else {
-            guard acceptsLoss else {
-                throw ArchiveProblem(
-                    "nothing was changed: there is no archive at \(store.address). Correct the prefix, or add --accept-loss to begin a new "
-                        + "archive, without the records that the nodes no longer have")
-            }
-            try await beginEpoch(after: 0, also: [ConfigChange(key: BrokerConfigs.archiveID.name, value: nil)])
-        }
-        if let loss = try await ClusterFlush.run(target.client, within: .seconds(3600)).losses.first {
-            throw ArchiveProblem("the cluster owns the archive, but it is incomplete: \(loss). Run `martlet archive verify`")
-        }
-        report("cluster \(target.clusterID) owns the archive, which is up to date")
+    package init(takesOver: Bool, acceptsLoss: Bool, _ context: RestoreContext) {
+        (self.takesOver, self.acceptsLoss, self.context) = (takesOver, acceptsLoss, context)
     }
 
-    private func take(from owner: ArchiveOwner, evenIfRunning: Bool, acceptsLoss: Bool) async throws {
+    package mutating func step() throws -> ProcedureProgress {
+        let epochKey = BrokerConfigs.archiveTakeoverEpoch.name
+        switch phase {
+        case .checking: phase = try check()
+        case .watchingOwner(let owner, let check):
+            guard try check.hasStopped() else { return .wait(OwnerCheck.interval) }
+            phase = .requestingEpoch(after: owner)
+        case .requestingEpoch(let former):
+            let reset = former == nil ? [ConfigUpdate(name: BrokerConfigs.archiveID.name, value: nil)] : []
+            try context.cluster.configure(reset + [ConfigUpdate(name: epochKey, value: "\(former?.epoch ?? 0)")])
+            phase = .awaitingEpoch(after: former, deadline: context.clock.now + Self.waitMax)
+        case .awaitingEpoch(let former, let deadline):
+            guard let owner = try ArchiveOwner.read(in: store), owner.epoch > former?.epoch ?? 0, owner.clusterID == target.clusterID else {
+                if context.clock.now < deadline { return .wait(Self.pollInterval) }
+                try context.cluster.configure([ConfigUpdate(name: epochKey, value: nil)])
+                throw ArchiveProblem("the cluster has not become the archive's owner: `martlet archive status` shows why")
+            }
+            if let former {
+                context.report(
+                    "what the previous owner has archived is kept for limits.archive.keep-inherited-ms. To read it, run "
+                        + "`martlet archive restore TOPIC --as NAME --read-only --owner-epoch \(former.epoch)`")
+            }
+            phase = .flushing
+        case .flushing:
+            if let loss = try context.cluster.flush(within: Self.flushTimeMax).first {
+                throw ArchiveProblem("the cluster owns the archive, but it is incomplete: \(loss). Run `martlet archive verify`")
+            }
+            context.report("cluster \(target.clusterID) owns the archive, which is up to date")
+            return .finished(failures: [])
+        }
+        return .proceed
+    }
+
+    /// - Returns: the next phase.
+    private func check() throws -> Phase {
+        try context.cluster.requireSameArchive(on: target.nodes)
+        guard let owner = try ArchiveOwner.read(in: store) else {
+            guard acceptsLoss else {
+                throw ArchiveProblem(
+                    "nothing was changed: there is no archive at \(context.address). Correct the prefix, or add --accept-loss to begin a new "
+                        + "archive, without the records that the nodes no longer have")
+            }
+            return .requestingEpoch(after: nil)
+        }
+        guard owner.clusterID != target.clusterID || target.isOutdated else { return .flushing }
         guard owner.archiveID == target.archiveID || target.archiveID.isEmpty && owner.clusterID == target.clusterID else {
             throw ArchiveProblem("this cluster has never owned that archive: check --bootstrap, or run `martlet archive restore`")
         }
@@ -56,11 +93,8 @@ package struct ArchiveReclaim {
                 "nothing was changed, because the archive is no longer as this cluster left it: \(loss). Run `martlet archive restore` "
                     + "on a new cluster to keep what it has now, or add --accept-loss")
         }
-        if !evenIfRunning { try await OwnerCheck(store: store, clock: clock, report: report).requireStopped(owner, advice: "Stop it") }
-        try await beginEpoch(after: owner.epoch)
-        report(
-            "what the previous owner has archived is kept for limits.archive.keep-inherited-ms. To read it, run "
-                + "`martlet archive restore TOPIC --as NAME --read-only --owner-epoch \(owner.epoch)`")
+        guard !takesOver, let check = try OwnerCheck(of: owner, advice: "Stop it", context) else { return .requestingEpoch(after: owner) }
+        return .watchingOwner(owner, check)
     }
 
     /// After `keepInherited`, a later owner deletes the objects that it has merged. This cluster would then delete the merged ones too.
@@ -80,16 +114,5 @@ package struct ArchiveReclaim {
             }
         }
         return nil
-    }
-
-    private func beginEpoch(after epoch: UInt32, also changes: [ConfigChange] = []) async throws {
-        let (key, end) = (BrokerConfigs.archiveTakeoverEpoch.name, clock.now + Self.waitMax)
-        try await target.client.alterNodeConfigs(nil, changes + [ConfigChange(key: key, value: "\(epoch)")])
-        while clock.now < end {
-            if let owner = try ArchiveOwner.read(in: store), owner.epoch > epoch, owner.clusterID == target.clusterID { return }
-            try await Task.sleep(for: .milliseconds(200))
-        }
-        try await target.client.alterNodeConfigs(nil, [ConfigChange(key: key, value: nil)])
-        throw ArchiveProblem("the cluster has not become the archive's owner: `martlet archive status` shows why")
     }
 }

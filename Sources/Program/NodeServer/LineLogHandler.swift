@@ -1,4 +1,5 @@
 import ClusterTools
+import DisplayText
 import Environment
 import Glibc
 import Logging

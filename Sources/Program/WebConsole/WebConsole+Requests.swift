@@ -1,5 +1,6 @@
 package import AdminAPI
 import ClusterTools
+import DisplayText
 import Foundation
 import KafkaClient
 import Logging

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DisplayText
 import Environment
 import Journal
 import KafkaRecords

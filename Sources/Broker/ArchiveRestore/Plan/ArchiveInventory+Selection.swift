@@ -1,7 +1,8 @@
 package import ArchiveFormat
 package import ClusterMetadata
-import Environment
-package import ObjectStorage
+import DisplayText
+package import Environment
+package import RecordLog
 
 package struct ArchiveProblem: Error, CustomStringConvertible {
     package let description: String
@@ -11,9 +12,9 @@ package struct ArchiveProblem: Error, CustomStringConvertible {
 
 extension ArchiveInventory {
     /// Reads an archive that must not be empty.
-    package static func existing(in store: S3Store, ownerEpoch: UInt32? = nil) throws -> ArchiveInventory {
+    package static func existing(in store: any ObjectStore, at address: String, ownerEpoch: UInt32? = nil) throws -> ArchiveInventory {
         let inventory = try ArchiveInventory(reading: store, ownerEpoch: ownerEpoch)
-        guard !inventory.isEmpty else { throw ArchiveProblem("there is no archive at \(store.address): check the bucket and the prefix") }
+        guard !inventory.isEmpty else { throw ArchiveProblem("there is no archive at \(address): check the bucket and the prefix") }
         return inventory
     }
 
@@ -32,7 +33,7 @@ extension ArchiveInventory {
 }
 
 extension ArchiveInventory.Entry {
-    package func histories(ownerEpoch: UInt32, in store: S3Store) throws -> [ArchivedPartition] {
+    package func histories(ownerEpoch: UInt32, in store: any ObjectStore) throws -> [ArchivedPartition] {
         try store.mapConcurrently(Array(0..<topic.partitions)) { partition in
             try ArchivedPartition(place(partition), ownerEpoch: ownerEpoch, listed: listed[partition] ?? [], in: store)
         }

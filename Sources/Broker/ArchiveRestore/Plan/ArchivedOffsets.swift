@@ -1,5 +1,6 @@
 import ArchiveFormat
 package import ClusterMetadata
+import DisplayText
 package import Environment
 import GroupCoordinator
 import NIOCore
@@ -57,13 +58,13 @@ package struct ArchivedOffsets {
     }
 
     private mutating func add(_ text: String, of name: String, isIndexed: Bool) {
-        do throws(OffsetLine.Malformed) {
-            let lines = try OffsetLine.read(text)
-            guard let group = lines.first?.group else { throw OffsetLine.Malformed("it names no group") }
+        do {
+            let lines = try OffsetFileLine.read(text)
+            guard let group = lines.first?.group else { throw ArchiveProblem("it names no group") }
             for (topic, lines) in Dictionary(grouping: lines, by: \.topic) {
-                let offsets = lines.map { RecoveryPoint.Offset(partition: $0.partition, offset: $0.offset, metadata: $0.metadata ?? "") }
+                let offsets = lines.map(\.offset)
                 files[topic, default: []].append(
-                    File(isIndexed: isIndexed, topicID: lines.first?.topicId, offsets: .init(group: group, topic: topic, offsets: offsets)))
+                    File(isIndexed: isIndexed, topicID: lines.first?.topicID, offsets: .init(group: group, topic: topic, offsets: offsets)))
             }
         } catch {
             let loss = "\(name) is not a file of offsets: \(error)"

@@ -1,5 +1,6 @@
 import ArchiveFormat
 import ClusterMetadata
+import DisplayText
 import Environment
 
 /// What a restore brings back besides records, and which of it the archive has lost.

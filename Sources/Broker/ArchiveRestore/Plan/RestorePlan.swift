@@ -1,12 +1,12 @@
 import ClusterMetadata
+import DisplayText
 import Environment
-import ObjectStorage
 import RecordLog
 
 /// What the operator asks of a restore.
-package struct RestoreRequest {
+package struct RestoreRequest: Sendable {
     /// The ways in which a restore can bring back less than the archive should have. Each needs the operator's consent.
-    package enum Loss: CaseIterable {
+    package enum Loss: CaseIterable, Sendable {
         case gaps, oldPoint, incomplete, replicas
     }
 
@@ -28,6 +28,7 @@ package struct RestoreRequest {
 
 /// What a restore would do with the archive and the cluster as they are now. Making it changes nothing.
 struct RestorePlan {
+    let request: RestoreRequest
     let inventory: ArchiveInventory
     let topics: [PlannedTopic]
     let content: RestoreContent
@@ -40,14 +41,15 @@ struct RestorePlan {
     private static let droppedMillisecondsMax: Int64 = 86_400_000
 
     /// - Throws: if the restore cannot succeed, or would lose something without consent.
-    init(_ request: RestoreRequest, from store: S3Store, to target: RestoreTarget) async throws {
-        let inventory = try ArchiveInventory.existing(in: store, ownerEpoch: request.ownerEpoch)
+    init(_ request: RestoreRequest, _ context: RestoreContext) throws {
+        let (store, target) = (context.store, context.target)
+        let inventory = try ArchiveInventory.existing(in: store, at: context.address, ownerEpoch: request.ownerEpoch)
         if request.ownerEpoch != nil, inventory.source == inventory.owner {
             throw ArchiveProblem("--owner-epoch must be below the archive's current owner epoch, which is \(inventory.owner?.epoch ?? 0)")
         }
-        try await target.requireArchive(store.address, ownedBy: inventory.owner, readOnly: request.isReadOnly)
+        try target.requireArchive(ownedBy: inventory.owner, readOnly: request.isReadOnly, in: context.cluster)
         let entries = try inventory.select(request.topics, for: target.clusterID)
-        if entries.isEmpty { throw ArchiveProblem("the archive at \(store.address) has no topics") }
+        if entries.isEmpty { throw ArchiveProblem("the archive at \(context.address) has no topics") }
         var options = TopicRestore.Options(target: target.clusterID)
         (options.isLatest, options.isReadOnly) = (request.isLatest, request.isReadOnly)
         (options.skipsGaps, options.passesEnds) = (request.accepted.contains(.gaps), target.takesOriginOptions)
@@ -57,10 +59,10 @@ struct RestorePlan {
             let (source, name) = (restore.entry.topic, request.newName ?? restore.entry.topic.name)
             topics.append(
                 PlannedTopic(
-                    restore: restore, name: name, state: try await target.state(of: name, for: restore),
+                    restore: restore, name: name, state: try target.state(of: name, for: restore, in: context.cluster),
                     isCopy: source.clusterID == target.clusterID && (request.isReadOnly || ids.contains(source.id))))
         }
-        (self.inventory, self.topics) = (inventory, topics)
+        (self.request, self.inventory, self.topics) = (request, inventory, topics)
         changesOwner =
             !request.isReadOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners
             && topics.contains(where: \.restore.entry.topic.isArchived)
@@ -68,7 +70,7 @@ struct RestorePlan {
             topics, of: inventory, options, restoresAll: request.topics.isEmpty, takesOver: changesOwner, in: store)
         if request.ownerEpoch != nil { try requireEarlierManifests() }
         if changesOwner { try requireUnrelated(target) }
-        try requireConsent(request, nodeCount: target.nodes.count)
+        try requireConsent(nodeCount: target.nodes.count)
     }
 
     var newTopics: [PlannedTopic] { topics.filter { $0.state == .new } }
@@ -98,10 +100,10 @@ struct RestorePlan {
     }
 
     /// Names all losses at once, because one flag accepts them all.
-    private mutating func requireConsent(_ request: RestoreRequest, nodeCount: Int) throws {
+    private mutating func requireConsent(nodeCount: Int) throws {
         var refused: [String] = []
         for kind in RestoreRequest.Loss.allCases {
-            let found = losses(kind, request, nodeCount: nodeCount)
+            let found = losses(kind, nodeCount: nodeCount)
             // A rehearsal may well have fewer nodes.
             if request.accepted.contains(kind) || request.isReadOnly && kind == .replicas {
                 if kind != .gaps { acceptedLosses += found }
@@ -115,7 +117,7 @@ struct RestorePlan {
                 + "To restore what is left, add --accept-loss; with --dry-run it shows the result first")
     }
 
-    private func losses(_ kind: RestoreRequest.Loss, _ request: RestoreRequest, nodeCount: Int) -> [String] {
+    private func losses(_ kind: RestoreRequest.Loss, nodeCount: Int) -> [String] {
         switch kind {
         case .gaps: return newTopics.flatMap(\.gaps)
         case .incomplete: return content.losses

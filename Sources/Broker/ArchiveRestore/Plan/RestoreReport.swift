@@ -1,6 +1,6 @@
 import ClusterMetadata
-import Environment
-import Foundation
+import DisplayText
+package import Environment
 import RecordLog
 
 /// Tells to which point a restore goes back, and what it drops.
@@ -10,9 +10,11 @@ package struct RestoreReport {
     let isLatest: Bool
     let report: (String) -> Void
 
-    func show(restoresAll: Bool) {
+    func show(restoresAll: Bool, at now: WallTime) {
         let new = plan.filter { $0.state == .new && $0.usesArchive }
-        for time in Set(new.compactMap(\.restore.point?.takenAt)).sorted() { report("recovery point: \(Self.describe(time: time))") }
+        for time in Set(new.compactMap(\.restore.point?.takenAt)).sorted() {
+            report("recovery point: \(Self.describe(time: time, at: now))")
+        }
         let whole = new.filter { $0.restore.point == nil }.map { $0.name.plain() }
         if !whole.isEmpty {
             let names = whole.prefix(5).joined(separator: ", ") + (whole.count > 5 ? " and \(whole.count - 5) more" : "")
@@ -56,9 +58,9 @@ package struct RestoreReport {
     }
 
     /// For example `2026-03-01T12:00:00Z, 4 min ago`.
-    package static func describe(time milliseconds: Int64) -> String {
-        let date = Date(timeIntervalSince1970: Double(milliseconds) / 1000)
-        let seconds = Int64(max(0, min(-date.timeIntervalSinceNow, 1e15)))
+    package static func describe(time milliseconds: Int64, at now: WallTime) -> String {
+        let time = max(0, milliseconds)
+        let seconds = max(0, now.milliseconds - time) / 1000
         let age =
             switch seconds {
             case ..<120: "\(seconds) s"
@@ -66,6 +68,6 @@ package struct RestoreReport {
             case ..<172_800: "\(seconds / 3600) h"
             default: "\(seconds / 86_400) days"
             }
-        return "\(ISO8601DateFormatter().string(from: date)), \(age) ago"
+        return "\(LogTime.text(seconds: Int(time / 1000))), \(age) ago"
     }
 }

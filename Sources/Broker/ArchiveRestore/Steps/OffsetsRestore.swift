@@ -1,16 +1,14 @@
 import ClusterMetadata
-import KafkaClient
-import KafkaMessages
-import KafkaProtocol
+import DisplayText
 import RecordLog
 
 /// Commits the groups' archived offsets for the restored topics.
 struct OffsetsRestore {
     let topics: [PlannedTopic]
     let content: RestoreContent
-    /// The offsets of the restored partitions.
-    let extents: [TopicPartition: Range<Int64>]
-    let client: KafkaClient
+    /// The offsets of the restored partitions, by topic.
+    let extents: [String: [Int32: Range<Int64>]]
+    let cluster: any RestoreCluster
     let pending: PendingRestore?
     /// The topics whose consumers wait for ``pending``. No client can have committed an offset for them.
     let held: Set<String>
@@ -25,11 +23,11 @@ struct OffsetsRestore {
         var overtaken: [String] = []
     }
 
-    /// The last version of OffsetCommit that names topics.
-    private static let commitVersion: Int16 = 9
+    /// By topic and partition.
+    private typealias Offsets = [String: [Int32: RecoveryPoint.Offset]]
 
-    func run(isDryRun: Bool) async -> Outcome {
-        var (byGroup, outcome) = ([String: [TopicPartition: GroupOffset]](), Outcome())
+    func run(isDryRun: Bool) -> Outcome {
+        var (byGroup, outcome) = ([String: Offsets](), Outcome())
         for topic in topics {
             for committed in content.offsets(of: topic) {
                 for offset in committed.offsets {
@@ -37,15 +35,15 @@ struct OffsetsRestore {
                     let parts = topic.restore.parts
                     let end =
                         topic.state == .new && parts.indices.contains(Int(offset.partition)) ? parts[Int(offset.partition)].endOffset : .max
-                    byGroup[committed.group, default: [:]][TopicPartition(topic.name, offset.partition)] = GroupOffset(
-                        offset: min(offset.offset, end), metadata: offset.metadata)
+                    byGroup[committed.group, default: [:]][topic.name, default: [:]][offset.partition] = RecoveryPoint.Offset(
+                        partition: offset.partition, offset: min(offset.offset, end), metadata: offset.metadata)
                 }
             }
         }
         guard !isDryRun else { return Outcome(restoredGroups: byGroup.count) }
         for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
             do {
-                try await restore(offsets, of: group, &outcome)
+                try restore(offsets, of: group, &outcome)
             } catch {
                 outcome.failures.append("the offsets of group \(group.plain()): \(error)")
             }
@@ -54,16 +52,18 @@ struct OffsetsRestore {
     }
 
     /// An offset past the end is lowered to the end. Otherwise consumers would skip the records that are written next.
-    private func restore(_ offsets: [TopicPartition: GroupOffset], of group: String, _ outcome: inout Outcome) async throws {
-        let committed = try await client.committedOffsets(of: group)
-        var (new, kept) = ([TopicPartition: GroupOffset](), [String]())
-        for (partition, archived) in offsets {
-            guard let extent = extents[partition] else { continue }
-            let offset = min(max(archived.offset, extent.lowerBound), extent.upperBound)
-            if let own = committed[partition]?.offset, !held.contains(partition.topic) {
-                if own != offset, unfinished.contains(partition.topic) { kept.append("\(partition) at \(own) instead of \(offset)") }
-            } else {
-                new[partition] = GroupOffset(offset: offset, metadata: archived.metadata)
+    private func restore(_ offsets: Offsets, of group: String, _ outcome: inout Outcome) throws {
+        let committed = try cluster.committedOffsets(of: group)
+        var (new, kept) = ([String: [RecoveryPoint.Offset]](), [String]())
+        for (topic, partitions) in offsets {
+            for (partition, archived) in partitions.sorted(by: { $0.key < $1.key }) {
+                guard let extent = extents[topic]?[partition] else { continue }
+                let offset = min(max(archived.offset, extent.lowerBound), extent.upperBound)
+                if let own = committed[topic]?[partition], !held.contains(topic) {
+                    if own != offset, unfinished.contains(topic) { kept.append("\(topic)-\(partition) at \(own) instead of \(offset)") }
+                } else {
+                    new[topic, default: []].append(RecoveryPoint.Offset(partition: partition, offset: offset, metadata: archived.metadata))
+                }
             }
         }
         if !kept.isEmpty {
@@ -71,28 +71,9 @@ struct OffsetsRestore {
                 "group \(group.plain()) committed before its offsets were restored, and may have skipped records: "
                     + "\(kept.sorted().joined(separator: ", ")). Stop its consumers, and move it with `martlet groups reset-offsets`")
         }
-        try await commitHeld(new.filter { held.contains($0.key.topic) }, of: group)
-        try await client.commitOffsets(new.filter { !held.contains($0.key.topic) }, of: group)
+        let (waiting, others) = (new.filter { held.contains($0.key) }, new.filter { !held.contains($0.key) })
+        if !waiting.isEmpty { try cluster.commit(waiting, of: group, as: pending) }
+        if !others.isEmpty { try cluster.commit(others, of: group, as: nil) }
         if !new.isEmpty { outcome.restoredGroups += 1 }
-    }
-
-    private func commitHeld(_ offsets: [TopicPartition: GroupOffset], of group: String) async throws {
-        guard let pending, !offsets.isEmpty else { return }
-        var request = OffsetCommitRequest()
-        (request.groupId, request.memberId, request.generationIdOrMemberEpoch) = (group, pending.memberID, -1)
-        for (name, entries) in Dictionary(grouping: offsets, by: \.key.topic).sorted(by: { $0.key < $1.key }) {
-            var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
-            topic.name = name
-            topic.partitions = entries.sorted { $0.key.partition < $1.key.partition }.map { key, value in
-                .with { ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (key.partition, value.offset, value.metadata) }
-            }
-            request.topics.append(topic)
-        }
-        try await client.retrying { [client, request] () async throws(KafkaClientError) in
-            let response = try await client.send(request, to: .coordinator(group), newest: Self.commitVersion)
-            for partition in response.topics.flatMap(\.partitions) where !partition.errorCode.isNone {
-                throw .refused(partition.errorCode, about: "group \(group)", detail: nil)
-            }
-        }
     }
 }

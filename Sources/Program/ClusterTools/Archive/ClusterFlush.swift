@@ -1,3 +1,4 @@
+import ArchiveRestore
 import Environment
 package import KafkaClient
 import KafkaMessages

@@ -1,6 +1,8 @@
+import ArchiveRestore
 import Authentication
 import Authorization
 import ClusterMetadata
+import DisplayText
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -12,37 +14,37 @@ struct ClusterStateRestore {
     let manifest: ClusterManifest
     let client: KafkaClient
     let isDryRun: Bool
-    let report: (String) -> Void
 
-    /// A failure to restore the ACLs begins with this.
-    static let rulesLabel = "ACLs"
     /// ACLs that are created with one request.
     private static let rulesPerRequestMax = 1000
     /// Kafka's resource type for a group's settings.
     private static let groupResource: Int8 = 32
 
     /// - Parameter hasOwnTopics: whether the cluster has topics that do not come from the archive.
-    /// - Returns: what could not be restored, and why.
-    func run(hasOwnTopics: Bool) async -> [String] {
-        var failures: [String] = []
-        func restore(_ what: String, _ isAny: Bool, _ body: () async throws -> Int) async {
-            guard isAny else { return }
+    func run(hasOwnTopics: Bool) async -> RestoredState {
+        var state = RestoredState()
+        func note(_ line: String) { state.lines.append(line) }
+        /// - Returns: the failure.
+        @discardableResult func restore(_ what: String, _ isAny: Bool, _ body: () async throws -> Int) async -> String? {
+            guard isAny else { return nil }
             do {
                 let count = try await body()
-                report("\(what): \(count) \(isDryRun ? "would be restored" : "restored")")
+                note("\(what): \(count) \(isDryRun ? "would be restored" : "restored")")
+                return nil
             } catch {
-                failures.append("\(what): \(error)")
+                state.failures.append("\(what): \(error)")
+                return state.failures.last
             }
         }
-        await restore("cluster-wide settings", !manifest.settings.isEmpty) { try await restoreSettings(hasOwnTopics: hasOwnTopics) }
+        await restore("cluster-wide settings", !manifest.settings.isEmpty) { try await restoreSettings(hasOwnTopics: hasOwnTopics, note) }
         await restore("groups with settings", !manifest.groups.isEmpty) { try await restoreGroupSettings() }
-        await restore("SCRAM credentials", !manifest.credentials.isEmpty) { try await restoreCredentials() }
+        await restore("SCRAM credentials", !manifest.credentials.isEmpty) { try await restoreCredentials(note) }
         await restore("quotas", !manifest.quotas.isEmpty) { try await restoreQuotas() }
-        await restore(Self.rulesLabel, !manifest.rules.isEmpty) { try await restoreRules() }
-        return failures
+        state.aclFailure = await restore("ACLs", !manifest.rules.isEmpty) { try await restoreRules() }
+        return state
     }
 
-    private func restoreSettings(hasOwnTopics: Bool) async throws -> Int {
+    private func restoreSettings(hasOwnTopics: Bool, _ report: (String) -> Void) async throws -> Int {
         let known = Set(try await client.nodeConfigs(nil).map(\.name))
         var changes = manifest.settings.filter { !known.contains($0.key) }.sorted { $0.key < $1.key }
         if hasOwnTopics {
@@ -88,7 +90,7 @@ struct ClusterStateRestore {
     }
 
     /// A user that exists keeps its credentials and gets no others, so that an old password does not become valid for it.
-    private func restoreCredentials() async throws -> Int {
+    private func restoreCredentials(_ report: (String) -> Void) async throws -> Int {
         let known = Dictionary(try await client.users().map { user in (user.name, user.mechanisms.map { $0.0 }) }) { first, _ in first }
         for item in manifest.credentials where known[item.user]?.contains(item.mechanism) == false {
             report(

@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 import struct Gateway.LostMajority
 import KafkaClient

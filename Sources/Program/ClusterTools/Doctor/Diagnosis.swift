@@ -1,4 +1,5 @@
 import ClusterHealth
+import DisplayText
 import Environment
 import KafkaClient
 

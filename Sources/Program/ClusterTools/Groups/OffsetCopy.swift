@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 
 /// Copies committed offsets, with their metadata, from one group to another. Planning changes nothing.

@@ -27,8 +27,6 @@ package struct OffsetLine: Codable, Equatable {
     /// The id of the cluster that the offset was exported from. It tells an import whether to translate the offset.
     package var cluster: String?
 
-    /// Only the files in tiered storage have it. An import ignores it.
-    package var topicId: String?
     package init(
         group: String? = nil, topic: String, partition: Int32, offset: Int64, leaderEpoch: Int32? = nil, metadata: String? = nil,
         cluster: String? = nil

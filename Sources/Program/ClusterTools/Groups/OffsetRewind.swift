@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 
 /// Returns a group's committed offsets to what its offset history has. Planning changes nothing.

@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 import KafkaMessages
 import KafkaProtocol

@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 
 /// Parses the tables that `kafka-consumer-groups.sh --describe` and `--reset-offsets` print: one for each group, with messages in between.

@@ -1,4 +1,5 @@
 package import ClusterHealth
+import DisplayText
 import Environment
 import KafkaClient
 import NodeConfig

@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 
 /// The partitions that a command or a page had to leave out.

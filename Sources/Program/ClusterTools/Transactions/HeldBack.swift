@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 
 /// A partition in which an open transaction blocks `read_committed` consumers.

@@ -1,6 +1,7 @@
+import ArchiveRestore
 import ArgumentParser
 import ClusterMetadata
-import ClusterTools
+import DisplayText
 import Environment
 import NodeConfig
 import ObjectStorage
@@ -88,7 +89,7 @@ struct ListArchive: AsyncParsableCommand {
 
     func run() async throws {
         try await place.withStore { store in
-            let inventory = try ArchiveInventory.existing(in: store)
+            let inventory = try ArchiveInventory.existing(in: store, at: "\(store.address)")
             let lines = try inventory.entries.filter(\.topic.isArchived).map { entry in
                 var line = Line(
                     topic: entry.topic.name, id: entry.topic.id, partitions: Int(entry.topic.partitions), state: entry.standing.rawValue)
@@ -117,7 +118,7 @@ struct ListArchive: AsyncParsableCommand {
             if let loss = points.lazy.compactMap(\.loss).first {
                 Console.note(loss)
             } else if let point = inventory.points.first {
-                Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt))")
+                Console.note("recovery point: \(RestoreReport.describe(time: point.takenAt, at: MachineClock().wallTime))")
             }
         }
     }

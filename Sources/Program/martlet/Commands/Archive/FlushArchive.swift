@@ -1,3 +1,4 @@
+import ArchiveRestore
 import ArgumentParser
 import ClusterTools
 import KafkaClient

@@ -22,8 +22,8 @@ struct ReclaimArchive: AsyncParsableCommand {
     func run() async throws {
         try await place.withStore { store in
             try await cluster.withClient { client in
-                let reclaim = try await ArchiveReclaim(store, for: client, clock: MachineClock()) { Console.line($0) }
-                try await reclaim.run(takesOver: takeOver, acceptsLoss: acceptLoss)
+                let driver = ProcedureDriver(store, client, clock: MachineClock(), report: Console.line)
+                try await driver.reclaim(takesOver: takeOver, acceptsLoss: acceptLoss)
             }
         }
     }

@@ -1,3 +1,4 @@
+import ArchiveRestore
 import ArgumentParser
 import ClusterTools
 import Platform
@@ -62,7 +63,7 @@ struct RestoreArchive: AsyncParsableCommand {
     func run() async throws {
         try await place.withStore { store in
             try await cluster.withClient { client in
-                let failures = try await ClusterRestore(request, from: store, to: client, clock: MachineClock()) { Console.line($0) }.run()
+                let failures = try await ProcedureDriver(store, client, clock: MachineClock(), report: Console.line).restore(request)
                 guard failures.isEmpty else {
                     let what = dryRun ? "the restore would be incomplete" : "the restore is incomplete"
                     throw ArchiveProblem(

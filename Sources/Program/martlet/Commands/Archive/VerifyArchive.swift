@@ -1,7 +1,7 @@
-import ArchiveFormat
+import ArchiveRestore
 import ArgumentParser
 import ClusterMetadata
-import ClusterTools
+import DisplayText
 import Environment
 import NodeConfig
 import ObjectStorage
@@ -34,7 +34,7 @@ struct VerifyArchive: AsyncParsableCommand {
 
     func run() async throws {
         try await place.withStore { store in
-            let inventory = try ArchiveInventory.existing(in: store)
+            let inventory = try ArchiveInventory.existing(in: store, at: "\(store.address)")
             if inventory.manifest == nil { Console.line("the archive has no manifest, so only the objects that the store lists are read") }
             let entries = topics.isEmpty ? inventory.entries.filter { $0.standing == .current } : try inventory.select(topics)
             let losses = try Self.lossesBesidesRecords(of: entries.filter(\.topic.isArchived), inventory, store)

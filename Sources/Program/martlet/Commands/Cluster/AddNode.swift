@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterHealth
 import enum ClusterMetadata.NodeState
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 struct AddNode: AsyncParsableCommand {

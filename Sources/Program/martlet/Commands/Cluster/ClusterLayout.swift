@@ -1,5 +1,6 @@
 import enum ClusterMetadata.NodeState
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 /// Where the replicas are, and which nodes can accept some: what a command checks before it changes anything.

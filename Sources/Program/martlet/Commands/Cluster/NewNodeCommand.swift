@@ -1,5 +1,6 @@
 import ClusterMetadata
 import ClusterTools
+import DisplayText
 import NodeConfig
 
 /// The command that starts a new node with the settings of an existing one: listeners, TLS, authentication, authorization and the rest.

@@ -1,5 +1,6 @@
 import struct ClusterMetadata.NodeRemoval
 import ClusterTools
+import DisplayText
 import Environment
 import KafkaClient
 

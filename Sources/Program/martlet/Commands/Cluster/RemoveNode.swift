@@ -2,6 +2,7 @@ import ArgumentParser
 import struct ClusterMetadata.NodeRemoval
 import enum ClusterMetadata.NodeState
 import ClusterTools
+import DisplayText
 import KafkaClient
 import KafkaProtocol
 

@@ -1,5 +1,6 @@
 import Browsing
 import ClusterTools
+import DisplayText
 
 /// Lag as the commands print it. Each value in a table is one word, so that scripts can split the rows.
 enum LagText {

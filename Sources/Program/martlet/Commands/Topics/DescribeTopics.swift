@@ -1,6 +1,7 @@
 import ArgumentParser
 import Browsing
 import ClusterTools
+import DisplayText
 import KafkaClient
 import KafkaMessages
 import NodeConfig

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import KafkaClient
 import KafkaProtocol
 

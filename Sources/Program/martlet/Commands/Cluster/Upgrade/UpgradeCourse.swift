@@ -1,4 +1,6 @@
 import ClusterTools
+import DisplayText
+
 /// The saved state of a rolling upgrade, so that it can be interrupted and resumed.
 struct UpgradeProgress: Codable, Equatable {
     /// The node whose turn has begun and not ended.

@@ -1,6 +1,7 @@
 import ClusterHealth
 import ClusterMetadata
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 /// The state of all nodes at one moment, as far as a rolling upgrade needs it.

@@ -1,5 +1,6 @@
 import Browsing
 import ClusterTools
+import DisplayText
 import Foundation
 import KafkaClient
 import NIOCore

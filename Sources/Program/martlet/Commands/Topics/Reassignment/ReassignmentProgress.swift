@@ -1,4 +1,5 @@
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 /// Follows reassignments until each partition has its new replicas.

@@ -1,0 +1,160 @@
+import ClusterMetadata
+import DisplayText
+import Environment
+import RecordLog
+
+/// The steps of a ``ClusterRestore`` after all checks have passed.
+struct RestoreRun {
+    /// In their order.
+    private enum Phase {
+        case announcing
+        /// The `Handover` comes before the change of owner, because the new owner replaces the groups' offset files.
+        case writingHandover
+        case takingOwnership
+        /// The former owner may have written until it lost the archive.
+        case replanning
+        /// Settings and ACLs come first, so that they apply to the topics from their first moment.
+        case restoringClusterState
+        case creatingTopics
+        case awaitingRecords
+        case restoringOffsets([PlannedTopic], extents: [String: [Int32: Range<Int64>]])
+        case releasingConsumers([PlannedTopic])
+        /// The cluster's first recovery point may have been taken before the offsets were there.
+        case flushing([PlannedTopic])
+        case trimmingHandover([PlannedTopic])
+        case finished
+    }
+
+    private static let flushTimeMax: Duration = .seconds(60)
+
+    private let context: RestoreContext
+    private let pending: PendingRestore?
+    private let newArchiveID: String
+    /// The plan from before the change of owner.
+    private let checked: RestorePlan
+    private var plan: RestorePlan
+    private var phase = Phase.announcing
+    /// What another run may still restore. Consumers keep waiting for it.
+    private var failures: [String] = []
+    /// The topics and offsets that are not restored because the cluster has others.
+    private var conflicts: [String] = []
+
+    private var request: RestoreRequest { plan.request }
+    private var executor: PlanExecutor { PlanExecutor(plan: plan, context: context) }
+
+    init(_ plan: RestorePlan, pending: PendingRestore?, newArchiveID: String, _ context: RestoreContext) {
+        (checked, self.plan, self.pending, self.newArchiveID, self.context) = (plan, plan, pending, newArchiveID, context)
+    }
+
+    mutating func step() -> ProcedureProgress {
+        do {
+            phase = try performPhase()
+        } catch {
+            failures.append("\(error)")
+            phase = .finished
+        }
+        guard case .finished = phase else { return .proceed }
+        if checked.changesOwner, !request.isDryRun {
+            context.report(
+                "to undo this restore, run `martlet archive reclaim` on the former owner. If that cluster is gone, delete the topics, "
+                    + "and restore again with --owner-epoch \(checked.inventory.source?.epoch ?? 0)")
+        }
+        return .finished(failures: failures + conflicts)
+    }
+
+    /// - Returns: the next phase.
+    private mutating func performPhase() throws -> Phase {
+        let (clusterID, store) = (context.target.clusterID, context.store)
+        switch phase {
+        case .announcing:
+            reportOwner()
+            return plan.changesOwner && !request.isDryRun ? .writingHandover : .restoringClusterState
+        case .writingHandover:
+            try plan.content.handover.write(for: clusterID, at: context.clock.wallTime, in: store)
+            return .takingOwnership
+        case .takingOwnership:
+            try plan.inventory.transferOwnership(to: clusterID, newArchiveID: newArchiveID, at: context.clock.wallTime, in: store)
+            return .replanning
+        case .replanning:
+            plan = try RestorePlan(request, context)
+            return .restoringClusterState
+        case .restoringClusterState:
+            reportPlan()
+            failures += try executor.restoreClusterState(isDryRun: request.isDryRun, report: context.report)
+            return .creatingTopics
+        case .creatingTopics:
+            try executor.createTopics(heldBy: pending, validateOnly: request.isDryRun, report: context.report)
+            return .awaitingRecords
+        case .awaitingRecords:
+            let (readable, extents) = awaitRecords()
+            // A topic's own cluster has its offsets, and a copy there needs none.
+            return .restoringOffsets(readable.filter { $0.usesArchive && !$0.isCopy }, extents: extents)
+        case .restoringOffsets(let topics, let extents):
+            try restoreOffsets(of: topics, extents: extents)
+            return failures.isEmpty && !request.isDryRun ? .releasingConsumers(topics) : .finished
+        case .releasingConsumers(let topics):
+            if pending != nil { try context.cluster.record(nil) }
+            return !request.isReadOnly && context.target.knowsOwners && !topics.isEmpty ? .flushing(topics) : .finished
+        case .flushing(let topics):
+            do {
+                _ = try context.cluster.flush(within: Self.flushTimeMax)
+            } catch {
+                throw ArchiveProblem("the topics can be used, but the cluster cannot write to the archive yet: \(error)")
+            }
+            return .trimmingHandover(topics)
+        case .trimmingHandover(let topics):
+            try executor.trimHandover(of: topics)
+            return .finished
+        case .finished: violated("a finished restore takes no further step")
+        }
+    }
+
+    private func reportOwner() {
+        if request.isReadOnly { context.report("read-only: the archive keeps its owner, and the restored topics never change it") }
+        guard plan.changesOwner else { return }
+        let former = plan.inventory.owner.map { " from cluster \($0.clusterID), which can then no longer write to it" } ?? ""
+        context.report("cluster \(context.target.clusterID) \(request.isDryRun ? "would take" : "takes") over the archive\(former)")
+    }
+
+    private func reportPlan() {
+        for loss in checked.acceptedLosses + plan.acceptedLosses.filter({ !checked.acceptedLosses.contains($0) }) {
+            context.report("accepted loss: \(loss)")
+        }
+        RestoreReport(plan: plan.topics, inventory: plan.inventory, isLatest: request.isLatest, report: context.report)
+            .show(restoresAll: request.topics.isEmpty, at: context.clock.wallTime)
+    }
+
+    private mutating func awaitRecords() -> (readable: [PlannedTopic], extents: [String: [Int32: Range<Int64>]]) {
+        var (readable, extents) = ([PlannedTopic](), [String: [Int32: Range<Int64>]]())
+        for (number, topic) in plan.topics.enumerated() {
+            let progress = "\(number + 1) of \(plan.topics.count), \(topic.name.plain()):"
+            do {
+                if !request.isDryRun, topic.usesArchive { extents[topic.name] = try executor.awaitRecords(of: topic) }
+                context.report("\(progress) \(topic.state == .conflict ? "not restored" : topic.outcome(isDryRun: request.isDryRun))")
+                readable.append(topic)
+            } catch {
+                context.report("\(progress) not restored")
+                failures.append("\(topic.name.plain()): \(error)")
+            }
+        }
+        return (readable, extents)
+    }
+
+    private mutating func restoreOffsets(of topics: [PlannedTopic], extents: [String: [Int32: Range<Int64>]]) throws {
+        let held = try executor.topics(heldBy: pending)
+        let waiting = request.isReadOnly ? [:] : plan.inventory.handover?.topics ?? [:]
+        let unfinished = topics.filter { $0.state == .new || waiting[$0.restore.entry.topic.id] != nil }
+        let offsets = OffsetsRestore(
+            topics: topics, content: plan.content, extents: extents, cluster: context.cluster, pending: pending, held: held,
+            unfinished: Set(unfinished.map(\.name))
+        ).run(isDryRun: request.isDryRun)
+        let groups = "\(offsets.restoredGroups) group\(offsets.restoredGroups == 1 ? "" : "s")"
+        context.report("committed offsets of \(groups) \(request.isDryRun ? "would be restored" : "restored")")
+        failures += offsets.failures
+        failures += held.subtracting(plan.topics.filter(\.usesArchive).map(\.name)).sorted().map {
+            "\($0.plain()): an earlier restore of it has not finished. Repeat that command, or delete the topic"
+        }
+        conflicts = plan.topics.filter { $0.state == .conflict }.map { "\($0.name.plain()): \(PlannedTopic.conflict)" }
+        conflicts += offsets.overtaken
+    }
+}
