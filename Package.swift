@@ -212,7 +212,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                "NameResolution", "DisplayText", "ArchiveRestore", nioHTTP1,
+                "NameResolution", "DisplayText", "Platform", "ArchiveRestore", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",

@@ -1,6 +1,7 @@
 import KafkaMessages
 import Testing
 
+@testable import ClusterTools
 @testable import KafkaClient
 @testable import martlet
 

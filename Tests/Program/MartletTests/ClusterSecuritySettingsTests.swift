@@ -5,8 +5,8 @@ import Gateway
 import Node
 import Testing
 
+@testable import ClusterTools
 @testable import NodeConfig
-@testable import martlet
 
 /// What a node registers of its settings, and the command that `add-node` builds from them.
 struct ClusterSecuritySettingsTests {

@@ -3,7 +3,6 @@ import Foundation
 import Testing
 
 @testable import ClusterTools
-@testable import martlet
 
 /// The tables of `kafka-consumer-groups.sh`, and the spans through which their offsets are translated.
 struct OffsetTableTests {

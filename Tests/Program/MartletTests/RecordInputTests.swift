@@ -1,9 +1,9 @@
 import Browsing
-import ClusterTools
 import KafkaClient
 import NIOCore
 import Testing
 
+@testable import ClusterTools
 @testable import martlet
 
 @Suite struct RecordInputTests {

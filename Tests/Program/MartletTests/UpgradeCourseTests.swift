@@ -2,7 +2,7 @@ import Environment
 import Foundation
 import Testing
 
-@testable import martlet
+@testable import ClusterTools
 
 /// Upgrades of a model cluster, with faults and interruptions from a seed.
 struct UpgradeCourseTests {

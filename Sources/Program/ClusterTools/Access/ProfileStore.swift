@@ -1,14 +1,14 @@
 import Foundation
-import NodeConfig
+package import NodeConfig
 
 /// A user's profiles. Each is a client properties file `profiles/NAME.properties`, and the file `current-profile` has one's name.
-struct ProfileStore {
+package struct ProfileStore {
     private static let suffix = ".properties"
 
     /// Nil if the process has no home directory.
     private let directory: String?
 
-    init(environment: [String: String] = Variables.ofProcess) {
+    package init(environment: [String: String] = Variables.ofProcess) {
         // The XDG specification says to ignore a relative path.
         let bases = [environment["XDG_CONFIG_HOME"], environment["HOME"].flatMap { $0.isEmpty ? nil : $0 + "/.config" }]
         directory = bases.compactMap { $0 }.first { $0.hasPrefix("/") }.map { $0 + "/martlet" }
@@ -16,7 +16,7 @@ struct ProfileStore {
 
     // MARK: Profiles
 
-    func path(of name: String) throws(ConfigurationError) -> String {
+    package func path(of name: String) throws(ConfigurationError) -> String {
         guard Self.isValid(name) else {
             throw ConfigurationError(
                 "'\(name)' is not a profile name: use up to 64 ASCII letters, digits, '.', '_' and '-', and begin with a letter or digit")
@@ -25,14 +25,14 @@ struct ProfileStore {
     }
 
     /// Sorted.
-    func names() throws -> [String] {
+    package func names() throws -> [String] {
         guard let directory, access(directory + "/profiles", F_OK) == 0 else { return [] }
         return try FileManager.default.contentsOfDirectory(atPath: directory + "/profiles")
             .filter { $0.hasSuffix(Self.suffix) }.map { String($0.dropLast(Self.suffix.count)) }.filter(Self.isValid).sorted()
     }
 
     /// - Throws: also if other users can read the profile's secrets, or can redirect it to another server.
-    func read(_ name: String) throws -> ClientProperties {
+    package func read(_ name: String) throws -> ClientProperties {
         let path = try existingPath(of: name)
         let properties = try ClientPropertiesFile(path: path).properties()
         var status = stat()
@@ -44,9 +44,9 @@ struct ProfileStore {
         return properties
     }
 
-    func exists(_ name: String) throws(ConfigurationError) -> Bool { access(try path(of: name), F_OK) == 0 }
+    package func exists(_ name: String) throws(ConfigurationError) -> Bool { access(try path(of: name), F_OK) == 0 }
 
-    func write(_ properties: ClientProperties, as name: String) throws {
+    package func write(_ properties: ClientProperties, as name: String) throws {
         let path = try path(of: name)
         let text = ClientPropertiesFile.text(of: properties)
         let saved = try ClientPropertiesFile(text: text, path: path).properties()
@@ -56,16 +56,16 @@ struct ProfileStore {
         try replace(path, with: text)
     }
 
-    func delete(_ name: String) throws {
+    package func delete(_ name: String) throws {
         let path = try existingPath(of: name)
         guard unlink(path) == 0 else { throw ConfigurationError("\(path) cannot be deleted: \(FileProblem.system(errno))") }
     }
 
     // MARK: The current profile
 
-    var hasCurrent: Bool { directory.map { access($0 + "/current-profile", F_OK) == 0 } ?? false }
+    package var hasCurrent: Bool { directory.map { access($0 + "/current-profile", F_OK) == 0 } ?? false }
 
-    func current() throws(ConfigurationError) -> String? {
+    package func current() throws(ConfigurationError) -> String? {
         guard hasCurrent else { return nil }
         let path = try root() + "/current-profile"
         do throws(FileProblem) {
@@ -75,7 +75,7 @@ struct ProfileStore {
         }
     }
 
-    func setCurrent(_ name: String?) throws(ConfigurationError) {
+    package func setCurrent(_ name: String?) throws(ConfigurationError) {
         let path = try root() + "/current-profile"
         if let name { return try replace(path, with: name + "\n") }
         guard unlink(path) == 0 || errno == ENOENT else {

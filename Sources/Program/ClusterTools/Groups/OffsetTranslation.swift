@@ -1,11 +1,10 @@
-import ClusterTools
 import DisplayText
-import KafkaClient
+package import KafkaClient
 import KafkaProtocol
 
 /// Translates the offsets of a file through the mapping that `scripts/copy-records` keeps in the cluster. It keeps only the results for
 /// those offsets, however long the mapping is.
-struct OffsetTranslation {
+package struct OffsetTranslation {
     /// What has been copied to a partition from one topic.
     private struct Source {
         var cluster: String
@@ -20,13 +19,13 @@ struct OffsetTranslation {
     /// By the id of the source topic.
     private var sources: [TopicPartition: [String: Source]] = [:]
     /// Which offsets may point to other records, because they have no mapping or their cluster is unknown.
-    private(set) var warnings: [String] = []
+    package private(set) var warnings: [String] = []
 
     /// Translates nothing.
-    init() {}
+    package init() {}
 
     /// Reads the cluster's mapping.
-    init(of lines: [OffsetLine], _ client: KafkaClient) async throws(KafkaClientError) {
+    package init(of lines: [OffsetLine], _ client: KafkaClient) async throws(KafkaClientError) {
         for line in lines { wanted[line.place, default: []].insert(line.offset) }
         let names = Set(lines.map(\.topic))
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: names.sorted()) }
@@ -76,7 +75,7 @@ struct OffsetTranslation {
     }
 
     /// - Throws: if the partition was copied, and the mapping does not say where the offset belongs.
-    func offset(for line: OffsetLine, of group: String) throws(KafkaClientError) -> Int64 {
+    package func offset(for line: OffsetLine, of group: String) throws(KafkaClientError) -> Int64 {
         guard let all = sources[line.place] else { return line.offset }
         let matching = all.values.filter { line.cluster == nil || $0.cluster == line.cluster }
         if matching.isEmpty, line.cluster == clusterID { return line.offset }

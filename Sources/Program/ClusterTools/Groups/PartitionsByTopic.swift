@@ -1,18 +1,20 @@
-import KafkaClient
+package import KafkaClient
 
 /// Partitions as the commands print them: `orders:0,1 payments:3` in text, and an object of arrays in JSON.
-struct PartitionsByTopic: Encodable, Equatable, CustomStringConvertible {
+package struct PartitionsByTopic: Encodable, Equatable, CustomStringConvertible {
     private let partitions: [String: [Int32]]
 
-    init(_ places: [TopicPartition]) { partitions = Dictionary(grouping: places, by: \.topic).mapValues { $0.map(\.partition).sorted() } }
+    package init(_ places: [TopicPartition]) {
+        partitions = Dictionary(grouping: places, by: \.topic).mapValues { $0.map(\.partition).sorted() }
+    }
 
-    var isEmpty: Bool { partitions.isEmpty }
+    package var isEmpty: Bool { partitions.isEmpty }
 
-    var description: String {
+    package var description: String {
         guard !isEmpty else { return "(no partitions)" }
         let topics = partitions.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value.map(String.init).joined(separator: ","))" }
         return topics.joined(separator: " ")
     }
 
-    func encode(to encoder: any Encoder) throws { try partitions.encode(to: encoder) }
+    package func encode(to encoder: any Encoder) throws { try partitions.encode(to: encoder) }
 }

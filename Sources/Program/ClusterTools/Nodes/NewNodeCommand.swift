@@ -1,10 +1,9 @@
 import ClusterMetadata
-import ClusterTools
 import DisplayText
-import NodeConfig
+package import NodeConfig
 
 /// The command that starts a new node with the settings of an existing one: listeners, TLS, authentication, authorization and the rest.
-struct NewNodeCommand {
+package struct NewNodeCommand {
     /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
     private static let notCopied: Set<String> = [
         BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name, BrokerConfigs.brokerRack.name, BrokerConfigs.logDir.name,
@@ -12,11 +11,11 @@ struct NewNodeCommand {
         "cluster.feature.level", "cluster.feature.levels", "cluster.super.users", "cluster.allow.everyone.if.no.acl.found",
     ]
 
-    let text: String
+    package let text: String
     /// The placeholder for the new node's address: HOST, unless a setting contains that word, as a listener's name may.
     let host: String
     /// The settings whose values the cluster does not reveal. They belong in the file that the command calls SECRETS.
-    let secrets: [String]
+    package let secrets: [String]
     /// The certificate, key and CA files that the command names.
     let files: [String]
 
@@ -24,7 +23,7 @@ struct NewNodeCommand {
     ///   - peers: the value for `--peers`.
     ///   - model: the existing node.
     ///   - settings: those that it was started with; nil for a secret.
-    init(node: Int32, peers: String, like model: Int32, settings: [String: String?]) throws(ConfigurationError) {
+    package init(node: Int32, peers: String, like model: Int32, settings: [String: String?]) throws(ConfigurationError) {
         let modelPeer = peers.split(separator: ",").first { $0.hasPrefix("\(model)@") }.flatMap {
             HostPort($0.drop { $0 != "@" }.dropFirst())
         }
@@ -52,7 +51,7 @@ struct NewNodeCommand {
     }
 
     /// What the operator has to fill in or provide.
-    func instructions(for node: Int32) -> [String] {
+    package func instructions(for node: Int32) -> [String] {
         var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
         if !files.isEmpty {
             lines.append(

@@ -1,14 +1,13 @@
-import ClusterTools
-import KafkaClient
+package import KafkaClient
 
 /// The node to which `cluster recover` sends its requests. A node that has lost its data cannot serve them, but names one that can.
-struct RecoveryTarget {
-    var addresses: [BrokerAddress]
+package struct RecoveryTarget {
+    package var addresses: [BrokerAddress]
     /// Set if the metadata has lost its majority.
-    var lost: RecoveryProbe?
+    package var lost: RecoveryProbe?
 
     /// Set if the command has no known address of the node that can serve it. A node of an earlier release does not report one.
-    var advice: String? {
+    package var advice: String? {
         guard let lost, lost.address == nil, let survivor = lost.survivor else { return nil }
         return "the address of node \(survivor) is not known: run this against node \(survivor), by giving its address to --bootstrap"
     }
@@ -16,7 +15,7 @@ struct RecoveryTarget {
     /// Nodes that have just started need a few seconds to find out that the majority is lost, and accept no connections until then.
     private static let patience: Duration = .seconds(10)
 
-    static func find(among given: [BrokerAddress], _ options: ClientOptions) async throws -> RecoveryTarget {
+    package static func find(among given: [BrokerAddress], _ options: ClientOptions) async throws -> RecoveryTarget {
         let deadline = ContinuousClock.now + min(patience, options.retryTimeout)
         var options = options
         options.requestTimeout = min(options.requestTimeout, .seconds(5))

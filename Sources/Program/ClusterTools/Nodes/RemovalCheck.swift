@@ -1,18 +1,21 @@
 import struct ClusterMetadata.NodeRemoval
-import ClusterTools
 import DisplayText
 import Environment
 import KafkaClient
 
 /// What `cluster remove-node` checks before it starts and while it waits. The controller enforces ``NodeRemoval`` too, but it waits for
 /// nodes that are down, and a controller of an earlier release checks nothing.
-struct RemovalCheck {
-    let node: Int32
+package struct RemovalCheck {
+    package let node: Int32
     /// The voters of the metadata quorum and the coordinator shards.
-    let voters: [Int32]
+    package let voters: [Int32]
+
+    package init(node: Int32, voters: [Int32]) {
+        (self.node, self.voters) = (node, voters)
+    }
 
     /// - Returns: how the removal lowers fault tolerance, if it does.
-    func admit(_ layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) -> String? {
+    package func admit(_ layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) -> String? {
         let topics = Dictionary(layout.partitions.map { ($0.place.topic, $0.replicas.count) }, uniquingKeysWith: max)
         let removal = NodeRemoval(
             of: NodeID(node), remaining: layout.stayingNodes.count { $0 != node }, voters: voters.count,
@@ -45,7 +48,7 @@ struct RemovalCheck {
     }
 
     /// A replica counts until its move has ended, not only until the move has begun.
-    func status(_ layout: ClusterLayout) -> ReassignmentWait.Status {
+    package func status(_ layout: ClusterLayout) -> ReassignmentWait.Status {
         let left = layout.partitions.filter { $0.replicas.contains(node) || $0.move?.removing.contains(node) ?? false }
         let staying = layout.stayingNodes.filter { $0 != node }
         let obstacles = left.lazy.compactMap { partition -> String? in

@@ -1,43 +1,42 @@
-import enum ClusterMetadata.NodeState
-import ClusterTools
+package import enum ClusterMetadata.NodeState
 import DisplayText
-import KafkaClient
+package import KafkaClient
 
 /// Where the replicas are, and which nodes can accept some: what a command checks before it changes anything.
-struct ClusterLayout: Sendable {
-    struct Node: Equatable {
+package struct ClusterLayout: Sendable {
+    package struct Node: Equatable {
         var rack: String?
-        var isUp = true
+        package var isUp = true
         /// Active also if the node did not report its state. The controller enforces it in any case.
-        var state = NodeState.active
+        package var state = NodeState.active
     }
 
-    struct Partition: Equatable {
-        var place: TopicPartition
+    package struct Partition: Equatable {
+        package var place: TopicPartition
         /// During a reassignment, its target.
-        var replicas: [Int32]
+        package var replicas: [Int32]
         var hasLeader = true
-        var move: Move?
+        package var move: Move?
     }
 
     /// A reassignment in progress.
-    struct Move: Equatable {
-        var adding: [Int32] = []
-        var removing: [Int32] = []
+    package struct Move: Equatable {
+        package var adding: [Int32] = []
+        package var removing: [Int32] = []
     }
 
     /// All registered nodes.
-    var nodes: [Int32: Node]
+    package var nodes: [Int32: Node]
     /// In order of topic and partition.
-    var partitions: [Partition]
+    package var partitions: [Partition]
 
-    func isUp(_ node: Int32) -> Bool { nodes[node]?.isUp ?? false }
+    package func isUp(_ node: Int32) -> Bool { nodes[node]?.isUp ?? false }
 
     /// The nodes that are not being decommissioned, in order.
-    var stayingNodes: [Int32] { nodes.filter { $0.value.state != .leaving }.keys.sorted() }
+    package var stayingNodes: [Int32] { nodes.filter { $0.value.state != .leaving }.keys.sorted() }
 
     /// Why a partition cannot get these replicas until some node is back; nil if it can.
-    func obstacle(to target: [Int32], for partition: Partition) -> String? {
+    package func obstacle(to target: [Int32], for partition: Partition) -> String? {
         let adding = partition.move?.adding ?? []
         if let down = target.first(where: { !isUp($0) && (adding.contains($0) || !partition.replicas.contains($0)) }) {
             return "node \(down) is down, so it cannot get a replica of \(partition.place)"

@@ -1,8 +1,7 @@
 import enum ClusterMetadata.NodeState
-import ClusterTools
-import KafkaClient
+package import KafkaClient
 import KafkaMessages
-import KafkaProtocol
+package import KafkaProtocol
 
 extension KafkaClient {
     /// How long a transient refusal must last before a command gives up.
@@ -11,10 +10,13 @@ extension KafkaClient {
     private static let statePatience: Duration = .seconds(5)
 
     /// Plans a change on the cluster's current layout. Changes nothing.
-    func preflight<Plan: Sendable>(_ plan: @Sendable (ClusterLayout) throws(CommandRefusal) -> Plan) async throws -> Plan {
+    package func preflight<Plan: Sendable>(
+        note: @Sendable (String) -> Void, _ plan: @Sendable (ClusterLayout) throws(CommandRefusal) -> Plan
+    ) async throws -> Plan {
         var deadline: ContinuousClock.Instant?
         while true {
-            let layout = try await layout(withStates: true)
+            var layout = try await layout()
+            for id in layout.nodes.keys.sorted() where layout.isUp(id) { layout.nodes[id]?.state = await state(of: id, note: note) }
             do throws(CommandRefusal) {
                 return try plan(layout)
             } catch {
@@ -26,13 +28,9 @@ extension KafkaClient {
         }
     }
 
-    /// The layout as the controller sees it.
-    /// - Parameter withStates: whether to ask each node for its state, which costs a request per node.
-    func layout(withStates: Bool = false) async throws(KafkaClientError) -> ClusterLayout {
-        var layout = try await retrying { () async throws(KafkaClientError) in try await self.layoutOnce() }
-        guard withStates else { return layout }
-        for id in layout.nodes.keys.sorted() where layout.isUp(id) { layout.nodes[id]?.state = await state(of: id) }
-        return layout
+    /// The layout as the controller sees it, without the nodes' states, which cost a request per node.
+    package func layout() async throws(KafkaClientError) -> ClusterLayout {
+        try await retrying { () async throws(KafkaClientError) in try await self.layoutOnce() }
     }
 
     private func layoutOnce() async throws(KafkaClientError) -> ClusterLayout {
@@ -79,7 +77,7 @@ extension KafkaClient {
     }
 
     /// Active if the node cannot be reached from here, or the user may not read its settings.
-    private func state(of node: Int32) async -> NodeState {
+    private func state(of node: Int32, note: @Sendable (String) -> Void) async -> NodeState {
         let request = DescribeConfigsRequest.with { request in
             request.resources = [.with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (4, "\(node)", [NodeState.setting]) }]
         }
@@ -87,13 +85,13 @@ extension KafkaClient {
             let configs = try await send(request, to: .node(node), timeout: Self.statePatience).results.first?.configs
             return configs?.first { $0.name == NodeState.setting }?.value.flatMap(NodeState.init) ?? .active
         } catch {
-            Console.note("cannot read the state of node \(node): \(error)")
+            note("cannot read the state of node \(node): \(error)")
             return .active
         }
     }
 
     /// Starts reassignments, which may change the replication factor. A nil target cancels one. With no targets, it only checks ACLs.
-    func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
+    package func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
         let request = AlterPartitionReassignmentsRequest.with { request in
             request.topics = Dictionary(grouping: targets, by: \.key.topic).sorted { $0.key < $1.key }.map { topic, targets in
                 .with {
@@ -116,7 +114,7 @@ extension KafkaClient {
     }
 
     /// The nodes that vote in the metadata quorum, and with it in the coordinator shards.
-    func voters() async throws(KafkaClientError) -> [Int32] {
+    package func voters() async throws(KafkaClientError) -> [Int32] {
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(DescribeQuorumRequest.ofMetadata, to: .controller)
             try response.errorCode.require("the metadata quorum", response.errorMessage)
@@ -129,7 +127,7 @@ extension KafkaClient {
 
 extension ErrorCode {
     /// Throws unless this is no error.
-    func require(_ about: String, _ detail: String?) throws(KafkaClientError) {
+    package func require(_ about: String, _ detail: String?) throws(KafkaClientError) {
         if !isNone { throw .refused(self, about: about, detail: detail) }
     }
 }

@@ -1,9 +1,8 @@
-import ClusterTools
-import KafkaClient
+package import KafkaClient
 
 /// The new replicas of some partitions, checked against the cluster's layout as a whole before any of them moves.
-struct ReassignmentPlan: Equatable {
-    enum Goal: Equatable {
+package struct ReassignmentPlan: Equatable {
+    package enum Goal: Equatable {
         /// The first is the preferred leader.
         case replicas([Int32])
         case replicationFactor(Int)
@@ -11,22 +10,26 @@ struct ReassignmentPlan: Equatable {
         case move(from: Int32, to: Int32)
     }
 
-    struct Step: Encodable, Equatable {
-        var topic: String
-        var partition: Int32
-        var from: [Int32]
-        var to: [Int32]
+    package struct Step: Encodable, Equatable {
+        package var topic: String
+        package var partition: Int32
+        package var from: [Int32]
+        package var to: [Int32]
 
-        var place: TopicPartition { TopicPartition(topic, partition) }
+        package init(topic: String, partition: Int32, from: [Int32], to: [Int32]) {
+            (self.topic, self.partition, self.from, self.to) = (topic, partition, from, to)
+        }
+
+        package var place: TopicPartition { TopicPartition(topic, partition) }
     }
 
     /// Includes the partitions that are already moving to the wanted replicas.
-    private(set) var steps: [Step] = []
+    package private(set) var steps: [Step] = []
     /// How the plan lowers fault tolerance; nil if it does not.
-    private(set) var toleranceLoss: String?
+    package private(set) var toleranceLoss: String?
 
     /// - Parameter selection: nil for all topics.
-    init(_ goal: Goal, for selection: [TopicSelection]?, in layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) {
+    package init(_ goal: Goal, for selection: [TopicSelection]?, in layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) {
         try Self.check(goal, layout)
         var chooser = ReplicaChooser(layout)
         for partition in try layout.partitions(in: selection) {
@@ -95,7 +98,7 @@ struct ReassignmentPlan: Equatable {
 
 extension ClusterLayout {
     /// - Parameter selection: nil for all topics.
-    func partitions(in selection: [TopicSelection]?) throws(CommandRefusal) -> [Partition] {
+    package func partitions(in selection: [TopicSelection]?) throws(CommandRefusal) -> [Partition] {
         guard let selection else { return partitions }
         let counts = Dictionary(partitions.map { ($0.place.topic, Int32(1)) }, uniquingKeysWith: +)
         var wanted: Set<TopicPartition> = []

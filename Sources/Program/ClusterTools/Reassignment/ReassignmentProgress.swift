@@ -1,9 +1,8 @@
-import ClusterTools
 import DisplayText
-import KafkaClient
+package import KafkaClient
 
 /// Follows reassignments until each partition has its new replicas.
-struct ReassignmentProgress {
+package struct ReassignmentProgress {
     let targets: [TopicPartition: [Int32]]
     private var divergences = 0
 
@@ -27,11 +26,13 @@ struct ReassignmentProgress {
     }
 
     /// - Parameter timeout: see ``ReassignmentWait``.
-    static func wait(for targets: [TopicPartition: [Int32]], _ client: KafkaClient, timeout: Double) async throws {
+    package static func wait(for targets: [TopicPartition: [Int32]], _ client: KafkaClient, timeout: Double, note: (String) -> Void)
+        async throws
+    {
         var progress = ReassignmentProgress(targets)
         let advice =
             "The reassignment continues in the cluster: see `martlet topics reassignments`, or cancel it with `martlet topics reassign --cancel`"
-        try await ReassignmentWait(subject: "partitions to reassign", timeout: timeout, advice: advice).wait(client) {
+        try await ReassignmentWait(subject: "partitions to reassign", timeout: timeout, advice: advice).wait(client, note: note) {
             try progress.status($0)
         }
     }

@@ -1,32 +1,40 @@
-import KafkaClient
+package import KafkaClient
 
 /// Waits while replicas move. Copying may take any time, but a move that needs a node that is down is awaited only for the timeout.
-struct ReassignmentWait {
-    struct Status: Equatable {
+package struct ReassignmentWait {
+    package struct Status: Equatable {
         /// The number of partitions that have not arrived.
-        var left: Int
+        package var left: Int
         /// Why some cannot arrive now.
-        var obstacle: String?
+        package var obstacle: String?
+
+        package init(left: Int, obstacle: String? = nil) {
+            (self.left, self.obstacle) = (left, obstacle)
+        }
     }
 
     /// What is counted, in the plural.
     let subject: String
     /// Seconds.
-    let timeout: Double
+    package let timeout: Double
     /// What the user can do after the command has given up.
     let advice: String
 
     private static let interval: Duration = .milliseconds(250)
 
-    func wait(_ client: KafkaClient, status: (ClusterLayout) throws -> Status) async throws {
+    package init(subject: String, timeout: Double, advice: String) {
+        (self.subject, self.timeout, self.advice) = (subject, timeout, advice)
+    }
+
+    package func wait(_ client: KafkaClient, note: (String) -> Void, status: (ClusterLayout) throws -> Status) async throws {
         var last: Status?
         var blockedSince: ContinuousClock.Instant?
         while true {
             let now = try status(try await client.layout())
             if now.left == 0 { return }
-            if now.left != last?.left { Console.note("remaining \(subject): \(now.left)") }
+            if now.left != last?.left { note("remaining \(subject): \(now.left)") }
             if let obstacle = now.obstacle {
-                if last?.obstacle == nil { Console.note("waiting, because \(obstacle)") }
+                if last?.obstacle == nil { note("waiting, because \(obstacle)") }
                 // The other moves are still progressing.
                 let since = now.left == last?.left ? blockedSince ?? .now : .now
                 blockedSince = since

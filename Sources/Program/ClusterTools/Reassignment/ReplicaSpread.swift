@@ -1,7 +1,7 @@
-import KafkaClient
+package import KafkaClient
 
 /// Plans the moves that give a node its share of the replicas, taken from the nodes that have the most.
-struct ReplicaSpread {
+package struct ReplicaSpread {
     private let node: Int32
     private let racks: [Int32: String]
     private var partitions: [(place: TopicPartition, replicas: [Int32])]
@@ -13,7 +13,7 @@ struct ReplicaSpread {
     private let preferredWanted: Int
 
     /// - Parameter nodes: the nodes that may hold replicas, including this one.
-    init(onto node: Int32, of view: ClusterView, among nodes: [Int32]) {
+    package init(onto node: Int32, of view: ClusterView, among nodes: [Int32]) {
         self.node = node
         staying = Set(nodes)
         racks = Dictionary(uniqueKeysWithValues: view.brokers.compactMap { broker in broker.rack.map { (broker.id, $0) } })
@@ -27,7 +27,7 @@ struct ReplicaSpread {
     }
 
     /// The new replicas of the partitions to move. In each partition, the node replaces one other replica.
-    mutating func moves() -> [TopicPartition: [Int32]] {
+    package mutating func moves() -> [TopicPartition: [Int32]] {
         var moves: [TopicPartition: [Int32]] = [:]
         while load[node, default: 0] < replicasWanted, let (index, donor) = next() {
             if partitions[index].replicas[donor] == partitions[index].replicas.first { preferred += 1 }

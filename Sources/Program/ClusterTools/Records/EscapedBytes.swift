@@ -1,12 +1,12 @@
 /// Bytes written with backslash escapes, as in separators and format strings.
-enum EscapedBytes {
+package enum EscapedBytes {
     private static let backslash = UInt8(ascii: "\\")
     private static let simple: [UInt8: UInt8] = [
         UInt8(ascii: "t"): 9, UInt8(ascii: "n"): 10, UInt8(ascii: "r"): 13, UInt8(ascii: "0"): 0, backslash: backslash,
     ]
 
     /// Replaces `\t`, `\n`, `\r`, `\0`, `\\` and `\xNN`. Any other backslash stands for itself.
-    static func read(_ text: some Sequence<UInt8>) -> [UInt8] {
+    package static func read(_ text: some Sequence<UInt8>) -> [UInt8] {
         var rest = Array(text)[...]
         var bytes: [UInt8] = []
         while let byte = rest.popFirst() {

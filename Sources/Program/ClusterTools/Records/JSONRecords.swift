@@ -1,14 +1,13 @@
 import Browsing
-import ClusterTools
 import DisplayText
 import Foundation
-import KafkaClient
-import NIOCore
+package import KafkaClient
+package import NIOCore
 import RecordFormats
 
 /// Reads the JSON that ``RecordLine``, `kcat -J` and `rpk topic consume` write. An absent key or value is null, so an unknown field is an
 /// error: a misspelled `value` would otherwise become a tombstone.
-struct JSONRecords {
+package struct JSONRecords {
     private struct Problem: Error { var text: String }
 
     private struct FieldName: CodingKey {
@@ -134,13 +133,13 @@ struct JSONRecords {
     private var warnings: Set<String> = []
 
     /// - Parameter common: its topic, partition and timestamp replace those of each line if they are set, and its headers are added.
-    init(_ common: ProducerRecord, keepsPartitions: Bool) {
+    package init(_ common: ProducerRecord, keepsPartitions: Bool) {
         self.common = common
         self.keepsPartitions = keepsPartitions
     }
 
     /// Skips blank lines.
-    mutating func take(_ lines: [ByteBuffer]) throws -> [ProducerRecord] {
+    package mutating func take(_ lines: [ByteBuffer]) throws -> [ProducerRecord] {
         var records: [ProducerRecord] = []
         for line in lines {
             lineCount += 1
@@ -159,7 +158,7 @@ struct JSONRecords {
     /// Call it at the end of the input.
     ///
     /// - Returns: warnings about records that may differ from what the user meant.
-    func finish() throws -> [String] {
+    package func finish() throws -> [String] {
         if let indented { throw KafkaClientError.invalid("line \(indented.line) of the input: the JSON object is not closed") }
         return warnings.sorted()
     }

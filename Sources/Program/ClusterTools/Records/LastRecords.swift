@@ -1,19 +1,22 @@
-import ClusterTools
-import KafkaClient
+package import KafkaClient
 
 /// Finds the newest records of several partitions. Offsets alone cannot tell, because compaction and transactions leave gaps.
-struct LastRecords {
+package struct LastRecords {
     /// The search keeps the offsets and timestamps of this many records for each partition.
-    static let countMax = 100_000
+    package static let countMax = 100_000
 
     private typealias Mark = (offset: Int64, time: Int64)
 
-    let count: Int
+    package let count: Int
     let client: KafkaClient
-    let options: ConsumerOptions
+    package let options: ConsumerOptions
+
+    package init(count: Int, client: KafkaClient, options: ConsumerOptions) {
+        (self.count, self.client, self.options) = (count, client, options)
+    }
 
     /// Moves the starts of the ranges forward, so that together they hold the newest `count` records.
-    func narrow(_ ranges: [TopicPartition: ReadRange]) async throws -> [TopicPartition: ReadRange] {
+    package func narrow(_ ranges: [TopicPartition: ReadRange]) async throws -> [TopicPartition: ReadRange] {
         var candidates: [(time: Int64, place: TopicPartition, offset: Int64)] = []
         for (place, marks) in try await tails(of: ranges) {
             // A record counts as no newer than its successors, so that the chosen records of a partition are consecutive.
@@ -29,7 +32,7 @@ struct LastRecords {
     }
 
     /// Merges partitions by timestamp, and keeps the order within each.
-    static func inOrderOfTime(_ runs: [RangeReader.Run]) -> [ConsumerRecord] {
+    package static func inOrderOfTime(_ runs: [RangeReader.Run]) -> [ConsumerRecord] {
         var timed: [(time: Int64, record: ConsumerRecord)] = []
         for run in runs {
             var time = Int64.min

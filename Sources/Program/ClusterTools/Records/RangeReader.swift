@@ -1,12 +1,12 @@
 import Browsing
-import KafkaClient
+package import KafkaClient
 
 /// Reads ranges of offsets, without a group.
-final class RangeReader {
+package final class RangeReader {
     /// Consecutive records of one partition.
-    struct Run {
+    package struct Run {
         var place: TopicPartition
-        var records: [ConsumerRecord]
+        package var records: [ConsumerRecord]
     }
 
     /// The responses of several leaders are gathered up to these limits, so that a small result has the same order every time.
@@ -21,7 +21,7 @@ final class RangeReader {
     private var unfinished: Set<TopicPartition> = []
     private var consumer: KafkaConsumer?
 
-    init(_ client: KafkaClient, _ ranges: [TopicPartition: ReadRange], options: ConsumerOptions) {
+    package init(_ client: KafkaClient, _ ranges: [TopicPartition: ReadRange], options: ConsumerOptions) {
         self.client = client
         self.options = options
         // Fail rather than skip records that retention deletes before they are read.
@@ -33,7 +33,7 @@ final class RangeReader {
     ///
     /// - Parameter watch: if present, reading continues past the ends, and includes new partitions.
     /// - Returns: the partitions that became unavailable before their end, and did not come back in time.
-    func read(following watch: NewPartitionWatch?, _ take: ([Run]) async throws -> Bool) async throws -> [TopicPartition] {
+    package func read(following watch: NewPartitionWatch?, _ take: ([Run]) async throws -> Bool) async throws -> [TopicPartition] {
         var abandoned: [TopicPartition] = []
         do {
             while watch != nil || !unfinished.isEmpty {

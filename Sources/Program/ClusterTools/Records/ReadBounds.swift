@@ -1,21 +1,19 @@
-import ArgumentParser
-import ClusterTools
 import Environment
-import KafkaClient
+package import KafkaClient
 import Platform
 
 /// The offsets to read in one partition.
-struct ReadRange {
-    var start: Int64
+package struct ReadRange {
+    package var start: Int64
     /// Not included, and at most `logEnd`.
     var end: Int64
     /// The end offset when the command started. With read_committed, it is the last stable offset.
-    let logEnd: Int64
+    package let logEnd: Int64
 }
 
 /// Where `consume` starts and stops, before that is resolved to offsets.
-struct ReadBounds: Equatable {
-    enum Position: Equatable {
+package struct ReadBounds: Equatable {
+    package enum Position: Equatable {
         case point(StartPoint)
         case afterStart(Int64)
         case beforeEnd(Int64)
@@ -24,16 +22,20 @@ struct ReadBounds: Equatable {
     /// The times from 2001 to 2286, which have 13 digits. Such a number is a time unless a partition has that offset.
     private static let plausibleTimes: Range<Int64> = 1_000_000_000_000..<10_000_000_000_000
 
-    var from: Position?
-    var until: Position?
+    package var from: Position?
+    package var until: Position?
 }
 
 extension ReadBounds {
-    /// - Parameter offsets: the values of `--offset`, in the syntax of kcat or rpk.
-    init(from: String?, until: String?, offsets: [String], now: Int64 = MachineClock().wallTime.milliseconds) throws {
+    /// - Parameters:
+    ///   - offsets: the values of `--offset`, in the syntax of kcat or rpk.
+    ///   - outputs: the values that `--output` accepts, because users confuse the two options.
+    package init(
+        from: String?, until: String?, offsets: [String], outputs: [String] = [], now: Int64 = MachineClock().wallTime.milliseconds
+    ) throws {
         func read(_ flag: String, _ text: String) throws -> Position {
             guard let position = Self.position(text, now) else {
-                throw ValidationError(
+                throw InvalidArgument(
                     "\(flag) \(text): expected earliest, latest, an offset, -N, a date, a time with its zone such as "
                         + "2026-11-22T10:00:00Z, or a relative time such as -1h")
             }
@@ -42,17 +44,17 @@ extension ReadBounds {
         self.init(from: try from.map { try read("--from", $0) }, until: try until.map { try read("--until", $0) })
         for text in offsets where text != "stored" {
             guard let window = Self.window(text, now) else {
-                let advice = Consume.Output(rawValue: text) == nil ? "" : "; did you mean --output \(text)?"
-                throw ValidationError("--offset \(text): expected start, end, N, -N, +N, N:M, s@MS, e@MS or @TIME:TIME\(advice)")
+                let advice = outputs.contains(text) ? "; did you mean --output \(text)?" : ""
+                throw InvalidArgument("--offset \(text): expected start, end, N, -N, +N, N:M, s@MS, e@MS or @TIME:TIME\(advice)")
             }
             guard self.from == nil || window.from == nil, self.until == nil || window.until == nil else {
-                throw ValidationError("--offset \(text): another option has already set that end of the range")
+                throw InvalidArgument("--offset \(text): another option has already set that end of the range")
             }
             (self.from, self.until) = (self.from ?? window.from, self.until ?? window.until)
         }
         switch (self.from, self.until) {
         case (.point(.offset(let first))?, .point(.offset(let end))?), (.point(.timestamp(let first))?, .point(.timestamp(let end))?):
-            if end < first { throw ValidationError("the range ends before it starts") }
+            if end < first { throw InvalidArgument("the range ends before it starts") }
         default: break
         }
     }
@@ -97,20 +99,20 @@ extension ReadBounds {
     }
 
     /// Where a group starts in partitions that have no committed offset.
-    func groupStart() throws -> OffsetSpec {
-        if until != nil { throw ValidationError("--until and --group exclude each other") }
+    package func groupStart() throws -> OffsetSpec {
+        if until != nil { throw InvalidArgument("--until and --group exclude each other") }
         switch from {
         case nil, .point(.earliest)?: return .earliest
         case .point(.latest)?: return .latest
         case .point(.timestamp(let time))?: return .timestamp(time)
         case .point(.offset(let time))? where Self.plausibleTimes.contains(time): return .timestamp(time)
         default:
-            throw ValidationError("with --group, --from must be earliest, latest or a time; `martlet groups reset-offsets` sets offsets")
+            throw InvalidArgument("with --group, --from must be earliest, latest or a time; `martlet groups reset-offsets` sets offsets")
         }
     }
 
     /// The bounds for a partition that can be read only later. Its end may have moved by then, so the present time stands for it.
-    func postponed(skippingOld: Bool) -> ReadBounds {
+    package func postponed(skippingOld: Bool) -> ReadBounds {
         guard skippingOld || from == .point(.latest) else { return self }
         return ReadBounds(from: .point(.timestamp(MachineClock().wallTime.milliseconds)), until: until)
     }
@@ -118,7 +120,7 @@ extension ReadBounds {
     /// Leaves out the partitions that are unavailable.
     ///
     /// - Throws: if the window starts at an offset that has been deleted.
-    func ranges(in places: [TopicPartition], _ lookup: inout AvailableOffsets, committedOnly: Bool) async throws -> [TopicPartition:
+    package func ranges(in places: [TopicPartition], _ lookup: inout AvailableOffsets, committedOnly: Bool) async throws -> [TopicPartition:
         ReadRange]
     {
         let starts = try await lookup.offsets(of: .earliest, in: places)

@@ -1,9 +1,9 @@
 import Foundation
-import KafkaRecords
+package import KafkaRecords
 import NIOCore
 
 /// A record as JSON. Bytes that are not UTF-8 are encoded in base64, in a field whose name says so.
-struct RecordLine: Encodable {
+package struct RecordLine: Encodable {
     struct Header: Encodable {
         /// Always present. If it is not UTF-8, `nameBase64` has its exact bytes.
         var name: String
@@ -25,10 +25,10 @@ struct RecordLine: Encodable {
     var valueBase64: String?
     var headers: [Header]?
     /// Why the key or the value could not be decoded.
-    var keyError: String?
-    var valueError: String?
+    package var keyError: String?
+    package var valueError: String?
 
-    init(_ record: Record, topic: String? = nil, partition: Int32? = nil) {
+    package init(_ record: Record, topic: String? = nil, partition: Int32? = nil) {
         self.topic = topic
         self.partition = partition
         offset = record.offset

@@ -1,43 +1,41 @@
-import ArgumentParser
-import ClusterTools
 import DisplayText
 import GroupAssignment
-import KafkaClient
+package import KafkaClient
 
 /// The topics and partitions that `consume` reads.
-struct TopicChoice {
+package struct TopicChoice {
     private var named: [TopicSelection] = []
     private var expressions: [TopicExpression] = []
     /// The partitions to read of each topic that does not name its own; nil for all.
     private let partitions: [Int32]?
 
-    init(_ topics: [String], areExpressions: Bool, partitions lists: [String]) throws {
-        if topics.isEmpty { throw ValidationError("name at least one topic") }
+    package init(_ topics: [String], areExpressions: Bool, partitions lists: [String]) throws {
+        if topics.isEmpty { throw InvalidArgument("name at least one topic") }
         let numbers = try lists.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map { text in
-            guard let number = Int32(text), number >= 0 else { throw ValidationError("--partition \(text): expected 0 or more") }
+            guard let number = Int32(text), number >= 0 else { throw InvalidArgument("--partition \(text): expected 0 or more") }
             return number
         }
         partitions = numbers.isEmpty ? nil : numbers
         for topic in topics {
             if areExpressions {
-                do { expressions.append(try TopicExpression(topic)) } catch { throw ValidationError("--regex \(topic): \(error)") }
+                do { expressions.append(try TopicExpression(topic)) } catch { throw InvalidArgument("--regex \(topic): \(error)") }
             } else if topic.contains(where: { "*^[|+".contains($0) }) {
-                throw ValidationError("\(topic) is not a topic name: add --regex if it is a regular expression, such as 'orders-.*'")
+                throw InvalidArgument("\(topic) is not a topic name: add --regex if it is a regular expression, such as 'orders-.*'")
             } else if var selection = TopicSelection(argument: topic) {
                 selection.partitions = selection.partitions ?? partitions
                 named.append(selection)
             } else {
-                throw ValidationError("'\(topic)': expected TOPIC or TOPIC:PARTITION,PARTITION")
+                throw InvalidArgument("'\(topic)': expected TOPIC or TOPIC:PARTITION,PARTITION")
             }
         }
     }
 
-    var namesPartitions: Bool { partitions != nil || named.contains { $0.partitions != nil } }
+    package var namesPartitions: Bool { partitions != nil || named.contains { $0.partitions != nil } }
 
     /// The chosen partitions, sorted.
     ///
     /// - Throws: if a named topic or partition does not exist, or if the expressions match nothing.
-    func places(_ client: KafkaClient) async throws -> [TopicPartition] {
+    package func places(_ client: KafkaClient) async throws -> [TopicPartition] {
         var places: Set<TopicPartition> = []
         for selection in named { places.formUnion(try await selection.places(client)) }
         if !expressions.isEmpty { places.formUnion(try await existing(client)) }
@@ -67,29 +65,30 @@ struct TopicChoice {
 }
 
 /// Finds the partitions and matching topics that are created while `consume --follow` runs, and the partitions that come back.
-final class NewPartitionWatch {
+package final class NewPartitionWatch {
     private static let interval: Duration = .seconds(3)
 
     private let choice: TopicChoice
+    private let report: (String) -> Void
     private var known: Set<TopicPartition>
     /// The partitions that were unavailable at the start, and where to begin in them.
     private var postponed = (places: Set<TopicPartition>(), bounds: ReadBounds(from: nil, until: nil))
     private var stalled: Set<TopicPartition> = []
     private var checked = ContinuousClock.now
 
-    init(_ choice: TopicChoice, known: [TopicPartition]) {
-        self.choice = choice
+    package init(_ choice: TopicChoice, known: [TopicPartition], report: @escaping (String) -> Void) {
+        (self.choice, self.report) = (choice, report)
         self.known = Set(known)
     }
 
-    func postpone(_ places: [TopicPartition], from bounds: ReadBounds) {
+    package func postpone(_ places: [TopicPartition], from bounds: ReadBounds) {
         postponed = (Set(places), bounds)
         known.subtract(places)
     }
 
     /// Reports each outage of a partition once.
-    func note(stalled places: [TopicPartition]) {
-        if let outage = PartitionOutage(Set(places).subtracting(stalled)) { Console.note("\(outage). Reading continues") }
+    package func note(stalled places: [TopicPartition]) {
+        if let outage = PartitionOutage(Set(places).subtracting(stalled)) { report("\(outage). Reading continues") }
         stalled = Set(places)
     }
 
@@ -105,7 +104,7 @@ final class NewPartitionWatch {
     }
 
     /// Returns each new partition once. It may be called often, because it asks the cluster only at intervals.
-    func newPartitions(_ client: KafkaClient) async throws -> [TopicPartition] {
+    package func newPartitions(_ client: KafkaClient) async throws -> [TopicPartition] {
         guard ContinuousClock.now - checked >= Self.interval else { return [] }
         let new = Set(try await choice.existing(client)).subtracting(known)
         known.formUnion(new)

@@ -1,8 +1,7 @@
-import ClusterTools
 import DisplayText
 
 /// The saved state of a rolling upgrade, so that it can be interrupted and resumed.
-struct UpgradeProgress: Codable, Equatable {
+package struct UpgradeProgress: Codable, Equatable {
     /// The node whose turn has begun and not ended.
     struct Turn: Codable, Equatable {
         var node: Int32
@@ -10,20 +9,24 @@ struct UpgradeProgress: Codable, Equatable {
         var activates: Bool
     }
 
-    var done: [Int32] = []
+    package var done: [Int32] = []
     var turn: Turn?
 }
 
 /// Decides the next step of a rolling upgrade from each observation of the cluster. The caller stores ``progress`` before it performs a
 /// step.
-struct UpgradeCourse {
-    struct Rules {
+package struct UpgradeCourse {
+    package struct Rules {
         /// The timeout for each wait.
         var patience: Duration
         /// How long a node must stay up, and lead again, before the next is touched.
         var settleTime: Duration
         /// Whether a node may be restarted even though that causes an outage for some clients.
-        var allowsOutage = false
+        var allowsOutage: Bool
+
+        package init(patience: Duration, settleTime: Duration, allowsOutage: Bool = false) {
+            (self.patience, self.settleTime, self.allowsOutage) = (patience, settleTime, allowsOutage)
+        }
     }
 
     enum Step: Equatable {
@@ -52,7 +55,7 @@ struct UpgradeCourse {
         case settling(Int32)
     }
 
-    private(set) var progress: UpgradeProgress
+    package private(set) var progress: UpgradeProgress
     private let nodes: [Int32]
     private let rules: Rules
     private var phase: Phase
@@ -62,7 +65,7 @@ struct UpgradeCourse {
     private var formerRefusal: String?
 
     /// - Parameter nodes: those to restart, in order.
-    init(nodes: [Int32], progress: UpgradeProgress, rules: Rules) {
+    package init(nodes: [Int32], progress: UpgradeProgress, rules: Rules) {
         self.nodes = nodes
         self.progress = progress
         self.rules = rules

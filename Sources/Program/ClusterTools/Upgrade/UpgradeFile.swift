@@ -1,22 +1,26 @@
 import Foundation
-import KafkaClient
+package import KafkaClient
 import NodeConfig
 
 /// The file in which an upgrade keeps its progress, locked while it runs. A line of JSON is appended for each change, and the last one
 /// counts.
-struct UpgradeFile {
-    struct Entry: Codable, Equatable {
-        var clusterID: String?
+package struct UpgradeFile {
+    package struct Entry: Codable, Equatable {
+        package var clusterID: String?
         /// How nodes are restarted, with the placeholders still in it.
         var command: String
-        var progress = UpgradeProgress()
+        package var progress = UpgradeProgress()
+
+        package init(clusterID: String?, command: String) {
+            (self.clusterID, self.command) = (clusterID, command)
+        }
 
         /// Adopts the progress of an earlier run, as far as it still applies.
         ///
         /// - Parameters:
         ///   - chosen: the nodes to restart.
         ///   - all: all nodes of the cluster.
-        mutating func resume(_ earlier: Entry, chosen: [Int32], all: [Int32], fromStart: Bool) throws(KafkaClientError) {
+        package mutating func resume(_ earlier: Entry, chosen: [Int32], all: [Int32], fromStart: Bool) throws(KafkaClientError) {
             guard earlier.clusterID == clusterID else {
                 throw .invalid(
                     "the state file belongs to another cluster, \(earlier.clusterID ?? "-"): choose a different file with --state-file")
@@ -34,7 +38,7 @@ struct UpgradeFile {
     let path: String
     let handle: FileHandle
 
-    init(locking path: String) throws(KafkaClientError) {
+    package init(locking path: String) throws(KafkaClientError) {
         let descriptor = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw .invalid("cannot write \(path) (--state-file): \(FileProblem.system(errno))") }
         self.path = path
@@ -50,7 +54,7 @@ struct UpgradeFile {
     }
 
     /// Nil if no upgrade is unfinished.
-    static func read(_ path: String) throws(KafkaClientError) -> Entry? {
+    package static func read(_ path: String) throws(KafkaClientError) -> Entry? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }
         do {
             return try TextFile.read(path).split(separator: "\n").last.map { try JSONDecoder().decode(Entry.self, from: Data($0.utf8)) }

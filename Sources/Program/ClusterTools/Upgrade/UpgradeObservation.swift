@@ -1,6 +1,5 @@
 import ClusterHealth
 import ClusterMetadata
-import ClusterTools
 import DisplayText
 import KafkaClient
 

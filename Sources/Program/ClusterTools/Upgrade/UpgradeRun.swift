@@ -1,32 +1,46 @@
 import ClusterMetadata
-import ClusterTools
-import KafkaClient
+package import KafkaClient
 
-/// Performs the steps that ``UpgradeCourse`` decides, and prints them.
-struct UpgradeRun {
+/// Performs the steps that ``UpgradeCourse`` decides, and reports them.
+package struct UpgradeRun {
     private static let lookInterval: Duration = .milliseconds(200)
 
-    let client: KafkaClient
+    private let client: KafkaClient
     /// The shell command that restarts each node.
-    let lines: [Int32: String]
-    var entry: UpgradeFile.Entry
-    var course: UpgradeCourse
-    var watch: UpgradeWatch
-    var process: RestartProcess?
+    private let lines: [Int32: String]
+    private let show: (String) -> Void
+    private let note: (String) -> Void
+    private var entry: UpgradeFile.Entry
+    private var course: UpgradeCourse
+    private var watch: UpgradeWatch
+    private var process: RestartProcess?
 
-    static func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "none" : nodes.map(String.init).joined(separator: ", ") }
+    /// - Parameters:
+    ///   - show: gets each step and the result.
+    ///   - note: gets the reasons to wait or to stop.
+    package init(
+        _ course: UpgradeCourse, entry: UpgradeFile.Entry, lines: [Int32: String], view: ClusterView, client: KafkaClient,
+        show: @escaping (String) -> Void, note: @escaping (String) -> Void
+    ) {
+        (self.course, self.entry, self.lines, self.client, self.show, self.note) = (course, entry, lines, client, show, note)
+        watch = UpgradeWatch(view, options: client.options)
+    }
+
+    package func close() async { await watch.close() }
+
+    package static func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "none" : nodes.map(String.init).joined(separator: ", ") }
 
     /// - Returns: whether the upgrade could start now.
-    mutating func preview() async -> Bool {
-        for node in course.left { Console.line("node \(node): \(lines[node, default: ""])") }
+    package mutating func preview() async -> Bool {
+        for node in course.left { show("node \(node): \(lines[node, default: ""])") }
         let observation = await watch.look()
         guard let obstacle = course.doubt(observation) ?? observation.lacks.first?.text else { return true }
-        Console.note("blocked: \(obstacle)")
+        note("blocked: \(obstacle)")
         return false
     }
 
     /// - Returns: false if the upgrade stopped early, or left the cluster degraded.
-    mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
+    package mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
         let before = try await client.report().featureLevel
         let observation: UpgradeObservation
         do {
@@ -39,14 +53,14 @@ struct UpgradeRun {
         }
         try file.remove()
         let outcome = UpgradeOutcome(restarted: course.progress.done, observation)
-        for line in outcome.lines { Console.line(line) }
+        for line in outcome.lines { show(line) }
         // The client's connections lead to processes that have exited.
         await client.close()
         let report = try await client.report()
         if let before, let reported = report.featureLevel {
             // The controller may be about to raise the level. Report the coming level, so that nobody counts on a rollback.
             let level = max(reported, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? reported)
-            Console.line(
+            show(
                 level == before
                     ? "the feature level is \(level), as before"
                     : "the feature level has risen from \(before) to \(level): nodes can no longer be downgraded to a release that does not support it"
@@ -69,18 +83,18 @@ struct UpgradeRun {
             }
             switch step {
             case .wait(let why):
-                if step != last { Console.note("  \(why)") }
+                if step != last { note("  \(why)") }
                 try await Task.sleep(for: Self.lookInterval)
             case .drain(let node):
-                Console.line("node \(node): draining")
+                show("node \(node): draining")
                 try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: NodeState.drained.rawValue)])
             case .restart(let node):
-                Console.line("node \(node): restarting: \(lines[node, default: ""])")
+                show("node \(node): restarting: \(lines[node, default: ""])")
                 process = try RestartProcess(lines[node, default: ""], holding: file)
             case .activate(let node):
-                Console.line("node \(node): back and in sync; activating")
+                show("node \(node): back and in sync; activating")
                 try await client.alterNodeConfigs(node, [ConfigChange(key: NodeState.setting, value: nil)])
-            case .done(let node): Console.line("node \(node): done")
+            case .done(let node): show("node \(node): done")
             case .finish: return observation
             case .stop(let doubt): throw KafkaClientError.invalid(doubt)
             }
@@ -90,11 +104,11 @@ struct UpgradeRun {
 
     private func reportStop(doubt: String, _ file: UpgradeFile) {
         let turn = course.progress.turn
-        Console.note("stopped: \(doubt)")
-        Console.note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")
+        note("stopped: \(doubt)")
+        note("nodes done: \(Self.list(course.progress.done)); not touched: \(Self.list(course.left.filter { $0 != turn?.node }))")
         guard let turn else { return }
-        Console.note("node \(turn.node) is unfinished: after you fix the cause, the same command restarts it and continues")
-        if let reminder = process?.reminder { Console.note(reminder) }
-        Console.note("to give up instead: \(turn.activates ? "martlet cluster activate \(turn.node), and " : "")remove \(file.path)")
+        note("node \(turn.node) is unfinished: after you fix the cause, the same command restarts it and continues")
+        if let reminder = process?.reminder { note(reminder) }
+        note("to give up instead: \(turn.activates ? "martlet cluster activate \(turn.node), and " : "")remove \(file.path)")
     }
 }

@@ -1,3 +1,4 @@
+import ClusterTools
 import Glibc
 import KafkaClient
 import NodeConfig

@@ -102,7 +102,7 @@ struct AddNode: AsyncParsableCommand {
 
     /// A decommissioned node keeps the state `leaving`, which prevents it from registering and from keeping replicas.
     private func admit(_ client: KafkaClient) async throws {
-        let isRegistered = try await client.preflight { [node] layout throws(CommandRefusal) in
+        let isRegistered = try await client.preflight(note: Console.note) { [node] layout throws(CommandRefusal) in
             guard layout.nodes[node]?.state == .leaving else { return layout.nodes[node] != nil }
             throw CommandRefusal(
                 "node \(node) is being decommissioned: let `martlet cluster remove-node \(node)` finish, or cancel that with "
@@ -148,7 +148,7 @@ struct AddNode: AsyncParsableCommand {
 
     private func spread(_ client: KafkaClient) async throws -> Int {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
-        let (targets, begun) = try await client.preflight { [node] layout throws(CommandRefusal) in
+        let (targets, begun) = try await client.preflight(note: Console.note) { [node] layout throws(CommandRefusal) in
             guard layout.isUp(node) else { throw CommandRefusal("node \(node) is down", isTransient: true) }
             var spread = ReplicaSpread(onto: node, of: view, among: layout.stayingNodes)
             let targets = spread.moves()
@@ -160,13 +160,14 @@ struct AddNode: AsyncParsableCommand {
             return (targets, layout.partitions.filter { $0.move?.adding.contains(node) ?? false })
         }
         try await ReassignmentProgress.wait(
-            for: Dictionary(uniqueKeysWithValues: begun.map { ($0.place, $0.replicas) }), client, timeout: cluster.timeout)
+            for: Dictionary(uniqueKeysWithValues: begun.map { ($0.place, $0.replicas) }), client, timeout: cluster.timeout,
+            note: Console.note)
         let moves = targets.sorted { $0.key < $1.key }
         for first in stride(from: 0, to: moves.count, by: Self.movesMax) {
             let batch = Dictionary(uniqueKeysWithValues: moves[first..<min(first + Self.movesMax, moves.count)].map { ($0.key, $0.value) })
             Console.note("\((moves.count - first).counting("replica")) left to move to node \(node)")
             try await client.moveReplicas(batch)
-            try await ReassignmentProgress.wait(for: batch, client, timeout: cluster.timeout)
+            try await ReassignmentProgress.wait(for: batch, client, timeout: cluster.timeout, note: Console.note)
         }
         return begun.count + moves.count
     }

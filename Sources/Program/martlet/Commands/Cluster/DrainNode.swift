@@ -41,7 +41,7 @@ struct DrainNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             do {
-                try await client.preflight { [node] layout throws(CommandRefusal) in try Self.check(node, layout) }
+                try await client.preflight(note: Console.note) { [node] layout throws(CommandRefusal) in try Self.check(node, layout) }
             } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {
                 Console.note("not checking whether other nodes can take over: that needs Describe on the cluster")
             }

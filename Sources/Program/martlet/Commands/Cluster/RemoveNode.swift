@@ -39,7 +39,8 @@ struct RemoveNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let check = RemovalCheck(node: node, voters: try await client.voters())
-            let (loss, replicas, isListed) = try await client.preflight { [allowLowerFaultTolerance] layout throws(CommandRefusal) in
+            let (loss, replicas, isListed) = try await client.preflight(note: Console.note) {
+                [allowLowerFaultTolerance] layout throws(CommandRefusal) in
                 (try check.admit(layout, hasConsent: allowLowerFaultTolerance), check.status(layout).left, layout.nodes[check.node] != nil)
             }
             if let loss { Console.note("warning: \(loss)") }
@@ -52,7 +53,7 @@ struct RemoveNode: AsyncParsableCommand {
             let advice =
                 "The removal continues in the cluster: run this command again, or cancel it with `martlet cluster activate \(node)`"
             try await ReassignmentWait(subject: "replicas on node \(node)", timeout: cluster.timeout, advice: advice).wait(
-                client, status: check.status)
+                client, note: Console.note, status: check.status)
             try await unregister(client, advice)
             try NodeChange(node: node, state: "removed").report(
                 output, "node \(node) is no longer part of the cluster; if it is running, stop it")

@@ -1,3 +1,4 @@
+import ClusterTools
 import Environment
 import Foundation
 import Node

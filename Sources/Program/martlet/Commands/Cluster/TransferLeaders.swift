@@ -62,7 +62,7 @@ struct TransferLeaders: AsyncParsableCommand {
             }
             let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view)
             if !plan.moves.isEmpty {
-                try await client.preflight { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
+                try await client.preflight(note: Console.note) { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
                 try await client.moveReplicas(plan.moves)
                 try await ProgressWait.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
                     view.topics.reduce(0) { left, topic in

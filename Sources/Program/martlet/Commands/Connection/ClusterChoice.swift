@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authentication
+import ClusterTools
 import Environment
 import NodeConfig
 import Synchronization

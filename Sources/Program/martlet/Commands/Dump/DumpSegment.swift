@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import Environment
 import KafkaRecords
 import NIOCore

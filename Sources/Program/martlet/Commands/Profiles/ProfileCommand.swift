@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 import NodeConfig
 

@@ -117,6 +117,10 @@ struct Consume: AsyncParsableCommand {
     private var groupID: String? { group ?? kcatGroup }
 
     func validate() throws {
+        do { try checkArguments() } catch let invalid as InvalidArgument { throw ValidationError(invalid.description) }
+    }
+
+    private func checkArguments() throws {
         if let max = max ?? count, max < 1 { throw ValidationError("--max \(max): expected 1 or more") }
         let (window, choice) = (try window(), try choice())
         _ = try layout()
@@ -147,7 +151,7 @@ struct Consume: AsyncParsableCommand {
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true
             let places = try await choice.places(client)
-            let watch = follows ? NewPartitionWatch(choice, known: places) : nil
+            let watch = follows ? NewPartitionWatch(choice, known: places, report: Console.note) : nil
             var lookup = try await lookup(for: places, client)
             if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, &lookup) }
             if follows, let outage = PartitionOutage(of: lookup) { Console.note("\(outage). Reading continues") }
@@ -199,7 +203,8 @@ struct Consume: AsyncParsableCommand {
 
     private func window() throws -> ReadBounds {
         if fromBeginning, from != nil { throw ValidationError("--from-beginning and --from exclude each other") }
-        return try ReadBounds(from: fromBeginning ? "earliest" : from, until: until, offsets: offsets)
+        return try ReadBounds(
+            from: fromBeginning ? "earliest" : from, until: until, offsets: offsets, outputs: Output.allCases.map(\.rawValue))
     }
 
     private func layout() throws -> RecordPrinter.Layout {

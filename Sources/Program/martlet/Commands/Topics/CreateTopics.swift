@@ -1,5 +1,6 @@
 import ArgumentParser
 import enum ClusterMetadata.TopicName
+import ClusterTools
 import KafkaClient
 
 struct CreateTopics: AsyncParsableCommand {

@@ -71,10 +71,10 @@ struct UpgradeCluster: AsyncParsableCommand {
             }
             let rules = UpgradeCourse.Rules(patience: .seconds(patience), settleTime: .seconds(settle), allowsOutage: allowOutage)
             var run = UpgradeRun(
-                client: client, lines: lines, entry: entry, course: UpgradeCourse(nodes: chosen, progress: entry.progress, rules: rules),
-                watch: UpgradeWatch(view, options: client.options))
+                UpgradeCourse(nodes: chosen, progress: entry.progress, rules: rules), entry: entry, lines: lines, view: view,
+                client: client, show: Console.line, note: Console.note)
             let isDone = if let file { try await run.carryOut(file) } else { await run.preview() }
-            await run.watch.close()
+            await run.close()
             if !isDone { throw ExitCode(1) }
         }
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import Glibc
 import KafkaClient
 import NodeServer

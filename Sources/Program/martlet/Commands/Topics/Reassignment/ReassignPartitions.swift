@@ -93,7 +93,9 @@ struct ReassignPartitions: AsyncParsableCommand {
     }
 
     private func cancelMoves(_ selection: [TopicSelection]?, _ client: KafkaClient) async throws -> [ReassignmentPlan.Step] {
-        let steps = try await client.preflight { layout throws(CommandRefusal) in try Self.cancellation(of: selection, in: layout) }
+        let steps = try await client.preflight(note: Console.note) { layout throws(CommandRefusal) in
+            try Self.cancellation(of: selection, in: layout)
+        }
         if output == .table { ReassignmentOptions.show(steps) }
         guard !options.dryRun, !steps.isEmpty else { return steps }
         do throws(KafkaClientError) {
@@ -105,7 +107,7 @@ struct ReassignPartitions: AsyncParsableCommand {
         guard !options.noWait else { return steps }
         let cancelled = Set(steps.map(\.place))
         let watch = ReassignmentWait(subject: "partitions to move back", timeout: cluster.timeout, advice: "The cluster keeps trying")
-        try await watch.wait(client) { layout in
+        try await watch.wait(client, note: Console.note) { layout in
             let moving = layout.partitions.filter { cancelled.contains($0.place) && $0.move != nil }
             return ReassignmentWait.Status(
                 left: moving.count, obstacle: moving.lazy.compactMap { layout.obstacle(to: $0.replicas, for: $0) }.first)

@@ -13,7 +13,7 @@ struct ReassignmentOptions: ParsableArguments {
     /// Checks everything, including the user's ACLs. Changes nothing.
     func plan(_ goal: ReassignmentPlan.Goal, for selection: [TopicSelection]?, _ client: KafkaClient) async throws -> ReassignmentPlan {
         try await client.reassign([:])
-        return try await client.preflight { [allowLowerFaultTolerance] layout throws(CommandRefusal) in
+        return try await client.preflight(note: Console.note) { [allowLowerFaultTolerance] layout throws(CommandRefusal) in
             try ReassignmentPlan(goal, for: selection, in: layout, hasConsent: allowLowerFaultTolerance)
         }
     }
@@ -23,7 +23,7 @@ struct ReassignmentOptions: ParsableArguments {
         guard !dryRun, !plan.steps.isEmpty else { return }
         let targets = Dictionary(uniqueKeysWithValues: plan.steps.map { ($0.place, $0.to) })
         try await client.reassign(targets.mapValues(Optional.some))
-        if !noWait { try await ReassignmentProgress.wait(for: targets, client, timeout: timeout) }
+        if !noWait { try await ReassignmentProgress.wait(for: targets, client, timeout: timeout, note: Console.note) }
     }
 
     static func show(_ steps: [ReassignmentPlan.Step]) {
