@@ -21,6 +21,7 @@ struct RecordDeletionChange: ConsoleChange, Encodable {
         let topic = try await client.topic(query.text("name"))
         let places = (try query.index("partition").map { [$0] } ?? topic.partitions.map(\.index)).map { TopicPartition(topic.name, $0) }
         let deletion = try await RecordDeletion(of: places, before: bound, client)
+        if let outage = deletion.outage { throw KafkaClientError.invalid("\(outage)") }
         return RecordDeletionChange(topic: topic.name, topicID: "\(topic.id)", partitions: deletion.partitions)
     }
 

@@ -88,6 +88,9 @@ def test_tools_work_with_the_partitions_that_have_a_leader(new_cluster: Callable
         for _ in range(5):
             api.post("produce", topic="scratch", value="keyless")
         until("the readers continue", lambda: all(output().count("keyless") == 8 for output in (early, *late)))
+        deleted = run("topics delete-records scratch --before-offset 1 --execute -o json", node.address)
+        assert deleted.returncode == 1 and f"scratch-{lost} is unavailable" in deleted.stderr, deleted
+        assert {row["partition"]: row["newStart"] for row in json.loads(deleted.stdout)["partitions"]} == {p: 1 for p in range(3) if p != lost}
         victim.start() if fault == "killed" else cluster.resume(victim)
         until("the readers include the partition", lambda: all(f"in-{lost}" in output() for output in late))
 
@@ -117,3 +120,18 @@ def test_running_commands_outlast_a_frozen_bootstrap_node_and_a_frozen_leader(ne
             producer.communicate(timeout=DEADLINE)
         assert [producer.returncode for producer in producers] == [0, 0]
         until("the later records are printed", lambda: output().count("record-2") == 2)
+
+
+def test_the_transaction_benchmark_retries_only_for_its_timeout(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1).nodes[0]
+    node.martlet("topics", "create", "bench", "-p", "1")
+    command = [binary(), "bench", "transactions", "--transactions", "1000000", "--records", "6", "-b", node.address, "--timeout", "3"]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as bench:
+        try:
+            until("the benchmark writes", lambda: run("consume bench -n 1", node.address).stdout)
+            # The requests now get a retriable error, as they do when a leader has moved.
+            node.martlet("topics", "delete", "bench")
+            _, errors = bench.communicate(timeout=20)
+        finally:
+            bench.kill()
+    assert bench.returncode == 1 and "transactional id" in errors, errors

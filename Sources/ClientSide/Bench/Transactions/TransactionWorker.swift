@@ -36,6 +36,8 @@ struct TransactionWorker: Sendable {
         var producer = try await transactions.begin()
         var sequence: Int32 = 0
         for number in 0..<count {
+            // The run ends when any producer fails.
+            try Task.checkCancellation()
             try probe?.run()
             let start = NIODeadline.now()
             // Send the offsets while the records are still in flight, as the Java client does.

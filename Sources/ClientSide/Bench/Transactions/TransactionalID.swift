@@ -15,11 +15,11 @@ struct TransactionalID: Sendable {
     private let coordinator: KafkaConnection
 
     /// How long a request is retried after retriable errors.
-    private static let patience: TimeAmount = .seconds(30)
+    private let patience: TimeAmount
     private static let pause: Duration = .milliseconds(5)
 
     init(_ name: String, _ client: KafkaClient) async throws(KafkaClientError) {
-        self.name = name
+        (self.name, patience) = (name, TimeAmount(client.options.retryTimeout))
         coordinator = try await client.retrying { () async throws(KafkaClientError) in
             try await client.connection(to: .transactionCoordinator(name))
         }
@@ -56,7 +56,7 @@ struct TransactionalID: Sendable {
     func insist<Response: Sendable>(
         _ send: () async throws -> Response, code: (Response) -> ErrorCode
     ) async throws -> (answer: Response, retries: Int) {
-        let deadline = NIODeadline.now() + Self.patience
+        let deadline = NIODeadline.now() + patience
         var retries = 0
         while true {
             let response = try await send()

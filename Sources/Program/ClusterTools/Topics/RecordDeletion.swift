@@ -33,6 +33,8 @@ package struct RecordDeletion: Sendable {
 
     /// Sorted by topic and partition.
     package private(set) var partitions: [Partition] = []
+    /// The partitions that the plan leaves out, because they are unavailable.
+    package private(set) var outage: PartitionOutage?
     /// The error of the first of ``failures``.
     package private(set) var firstError: KafkaClientError?
 
@@ -42,12 +44,14 @@ package struct RecordDeletion: Sendable {
     /// - Throws: if a partition does not exist, a topic is only compacted, or an offset is past the end of a partition.
     package init(of places: [TopicPartition], before bound: Bound, _ client: KafkaClient) async throws(KafkaClientError) {
         let places = Set(places).sorted()
-        let starts = try await client.offsets(of: .earliest, in: places)
+        var lookup = AvailableOffsets(client)
+        let starts = try await lookup.offsets(of: .earliest, in: places)
         // Look up the ends before the time, so that a record which arrives in between is never deleted.
-        let ends = try await client.offsets(of: .latest, in: places)
+        let ends = try await lookup.offsets(of: .latest, in: places)
         var times: [TopicPartition: Int64] = [:]
-        if case .time(let time) = bound { times = try await client.offsets(of: .timestamp(max(time, 0)), in: places) }
-        for place in places {
+        if case .time(let time) = bound { times = try await lookup.offsets(of: .timestamp(max(time, 0)), in: places) }
+        outage = PartitionOutage(of: lookup)
+        for place in places where lookup.unavailable[place] == nil {
             guard let start = starts[place], let end = ends[place] else { throw .invalid("partition \(place) does not exist") }
             var before = end
             if let found = times[place], found >= 0 { before = min(found, end) }

@@ -82,9 +82,11 @@ struct DeleteRecords: AsyncParsableCommand {
             }
             let failed = deletion.failures.map(\.place)
             guard failed.isEmpty else {
+                if let outage = deletion.outage { Console.note("\(outage)") }
                 throw KafkaClientError.invalid(
                     "the deletion failed in \(failed.count) of \(deletion.partitions.count) partitions: \(failed.abridged)")
             }
+            if let outage = deletion.outage { throw outage }
         }
     }
 
