@@ -28,7 +28,8 @@ struct UpgradeCommandTests {
 
     @Test func nodesCountAsDoneOnlyForTheSameCommand() throws {
         let turn = UpgradeProgress.Turn(node: 2, activates: true)
-        let earlier = UpgradeFile.Entry(clusterID: "c", command: "up", progress: UpgradeProgress(done: [1], turn: turn))
+        var earlier = UpgradeFile.Entry(clusterID: "c", command: "up")
+        earlier.progress = UpgradeProgress(done: [1], turn: turn)
         func resumed(_ command: String, of cluster: String = "c", chosen: [Int32] = [1, 2], fromStart: Bool = false) throws
             -> UpgradeProgress
         {

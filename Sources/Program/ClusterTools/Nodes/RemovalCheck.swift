@@ -5,10 +5,10 @@ import KafkaClient
 
 /// What `cluster remove-node` checks before it starts and while it waits. The controller enforces ``NodeRemoval`` too, but it waits for
 /// nodes that are down, and a controller of an earlier release checks nothing.
-package struct RemovalCheck {
+package struct RemovalCheck: Sendable {
     package let node: Int32
     /// The voters of the metadata quorum and the coordinator shards.
-    package let voters: [Int32]
+    let voters: [Int32]
 
     package init(node: Int32, voters: [Int32]) {
         (self.node, self.voters) = (node, voters)

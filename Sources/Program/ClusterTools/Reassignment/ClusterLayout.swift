@@ -4,14 +4,14 @@ package import KafkaClient
 
 /// Where the replicas are, and which nodes can accept some: what a command checks before it changes anything.
 package struct ClusterLayout: Sendable {
-    package struct Node: Equatable {
+    package struct Node: Equatable, Sendable {
         var rack: String?
         package var isUp = true
         /// Active also if the node did not report its state. The controller enforces it in any case.
         package var state = NodeState.active
     }
 
-    package struct Partition: Equatable {
+    package struct Partition: Equatable, Sendable {
         package var place: TopicPartition
         /// During a reassignment, its target.
         package var replicas: [Int32]
@@ -20,7 +20,7 @@ package struct ClusterLayout: Sendable {
     }
 
     /// A reassignment in progress.
-    package struct Move: Equatable {
+    package struct Move: Equatable, Sendable {
         package var adding: [Int32] = []
         package var removing: [Int32] = []
     }

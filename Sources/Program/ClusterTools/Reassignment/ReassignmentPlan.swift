@@ -1,8 +1,8 @@
 package import KafkaClient
 
 /// The new replicas of some partitions, checked against the cluster's layout as a whole before any of them moves.
-package struct ReassignmentPlan: Equatable {
-    package enum Goal: Equatable {
+package struct ReassignmentPlan: Equatable, Sendable {
+    package enum Goal: Equatable, Sendable {
         /// The first is the preferred leader.
         case replicas([Int32])
         case replicationFactor(Int)
@@ -10,7 +10,7 @@ package struct ReassignmentPlan: Equatable {
         case move(from: Int32, to: Int32)
     }
 
-    package struct Step: Encodable, Equatable {
+    package struct Step: Encodable, Equatable, Sendable {
         package var topic: String
         package var partition: Int32
         package var from: [Int32]

@@ -16,7 +16,7 @@ package struct ReassignmentWait {
     /// What is counted, in the plural.
     let subject: String
     /// Seconds.
-    package let timeout: Double
+    let timeout: Double
     /// What the user can do after the command has given up.
     let advice: String
 

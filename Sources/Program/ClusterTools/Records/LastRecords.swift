@@ -7,9 +7,9 @@ package struct LastRecords {
 
     private typealias Mark = (offset: Int64, time: Int64)
 
-    package let count: Int
+    let count: Int
     let client: KafkaClient
-    package let options: ConsumerOptions
+    let options: ConsumerOptions
 
     package init(count: Int, client: KafkaClient, options: ConsumerOptions) {
         (self.count, self.client, self.options) = (count, client, options)

@@ -6,7 +6,7 @@ import Platform
 package struct ReadRange {
     package var start: Int64
     /// Not included, and at most `logEnd`.
-    var end: Int64
+    package var end: Int64
     /// The end offset when the command started. With read_committed, it is the last stable offset.
     package let logEnd: Int64
 }
