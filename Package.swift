@@ -143,8 +143,10 @@ let package = Package(
             ]),
         module(
             "ArchiveRestore",
-            ["Environment", "DisplayText", "KafkaProtocol", "RecordFormats", "RecordLog", "ClusterMetadata", "GroupCoordinator", bytes],
-            flags: settingsUnoptimised),
+            [
+                "Environment", "DisplayText", "KafkaProtocol", "RecordFormats", "RecordLog", "ArchiveFormat", "ClusterMetadata",
+                "GroupCoordinator", bytes,
+            ], flags: settingsUnoptimised),
         module("NetworkErrors", [bytes, nioPosix]),
         module("NameResolution", [bytes, nioPosix]),
         module(
@@ -212,7 +214,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                "NameResolution", "DisplayText", "Platform", "ArchiveRestore", nioHTTP1,
+                "NameResolution", "ArchiveFormat", "DisplayText", "Platform", "ArchiveRestore", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
@@ -227,7 +229,7 @@ let package = Package(
             [
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "DisplayText", bytes, logging, metrics, nioPosix,
+                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         executable(
             "martlet",
@@ -235,7 +237,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "DisplayText", "ArchiveRestore",
+                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat", "DisplayText", "ArchiveRestore",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
@@ -311,7 +313,8 @@ let package = Package(
             "SimulatorTests",
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveRestore", bytes,
+                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
+                "TieredStorage", "ArchiveRestore", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
@@ -334,8 +337,11 @@ let layers: KeyValuePairs<String, [String]> = [
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
-    "State": ["RecordLog", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator", "TransactionCoordinator"],
-    "Broker": ["ClusterHealth", "PeerCalls", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
+    "State": [
+        "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
+        "TransactionCoordinator",
+    ],
+    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -359,7 +365,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "AdminHandlers", "ArchiveRestore",
-    "PeerCalls", "GroupAssignment", "RecordFormats",
+    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -2,7 +2,6 @@ import ArchiveFormat
 import ClusterMetadata
 import DisplayText
 import Environment
-import RecordLog
 
 /// Makes a cluster the owner of its archive again: after a restore elsewhere, after its start from a backup, or on an empty prefix.
 ///

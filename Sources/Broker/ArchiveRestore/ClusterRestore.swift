@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import RecordLog
 
 /// Restores topics from the archive into a cluster. It may be interrupted at any moment, and another run continues from there.
 ///

@@ -1,5 +1,5 @@
+package import ArchiveFormat
 package import ClusterMetadata
-package import RecordLog
 
 /// The requests of a restore or a reclaim to its cluster. Each call blocks, like those of `ObjectStore`, and retries passing errors.
 package protocol RestoreCluster {

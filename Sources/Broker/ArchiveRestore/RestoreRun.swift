@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import DisplayText
 import Environment
-import RecordLog
 
 /// The steps of a ``ClusterRestore`` after all checks have passed.
 struct RestoreRun {

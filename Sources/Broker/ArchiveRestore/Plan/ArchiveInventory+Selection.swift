@@ -2,7 +2,6 @@ package import ArchiveFormat
 package import ClusterMetadata
 import DisplayText
 package import Environment
-package import RecordLog
 
 package struct ArchiveProblem: Error, CustomStringConvertible {
     package let description: String

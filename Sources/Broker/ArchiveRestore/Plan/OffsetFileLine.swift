@@ -1,5 +1,5 @@
+import ArchiveFormat
 import RecordFormats
-import RecordLog
 
 /// One line of an `OffsetFile`.
 struct OffsetFileLine {

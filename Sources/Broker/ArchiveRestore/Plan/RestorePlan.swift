@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import DisplayText
 import Environment
-import RecordLog
 
 /// What the operator asks of a restore.
 package struct RestoreRequest: Sendable {

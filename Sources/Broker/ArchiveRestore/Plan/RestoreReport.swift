@@ -1,7 +1,7 @@
+import ArchiveFormat
 import ClusterMetadata
 import DisplayText
 package import Environment
-import RecordLog
 
 /// Tells to which point a restore goes back, and what it drops.
 package struct RestoreReport {

@@ -1,6 +1,6 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
-import RecordLog
 
 /// The cluster that a restore fills, as it was when the restore began.
 package struct RestoreTarget: Sendable {

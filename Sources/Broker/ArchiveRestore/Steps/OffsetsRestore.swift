@@ -1,6 +1,6 @@
+import ArchiveFormat
 import ClusterMetadata
 import DisplayText
-import RecordLog
 
 /// Commits the groups' archived offsets for the restored topics.
 struct OffsetsRestore {

@@ -1,6 +1,6 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
-import RecordLog
 
 /// Applies the parts of a plan to the cluster, or only validates them. Each part skips what an earlier run has done.
 struct PlanExecutor {

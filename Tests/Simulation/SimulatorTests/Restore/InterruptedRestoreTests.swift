@@ -1,10 +1,10 @@
+import ArchiveFormat
 import ArchiveRestore
 import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
-import RecordLog
 import Storage
 import Testing
 

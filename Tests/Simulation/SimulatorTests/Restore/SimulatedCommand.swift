@@ -1,10 +1,11 @@
+import ArchiveFormat
 import ArchiveRestore
 import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
-import RecordLog
 import Testing
+import TieredStorage
 
 @testable import Simulator
 

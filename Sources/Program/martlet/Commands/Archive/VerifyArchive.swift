@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ArchiveRestore
 import ArgumentParser
 import ClusterMetadata
