@@ -7,8 +7,8 @@ import Synchronization
 /// Signs and sends the requests of an ``S3Store``, and retries them with exponential backoff.
 final class S3Requests: Sendable {
     private static let attemptsMax = 5
-    /// The longest pause after the first attempt. It doubles with each attempt.
-    private static let firstPause: Duration = .milliseconds(100)
+    /// Jitter shortens each pause by up to half.
+    private static let pauses: ClosedRange<Duration> = .milliseconds(100) ... .seconds(1)
     /// No attempt begins later than this, so a store that hangs gets two.
     private static let retryWindow: Duration = .seconds(45)
 
@@ -34,14 +34,14 @@ final class S3Requests: Sendable {
     /// - Parameter attempt: gets true if an earlier attempt may have taken effect.
     func retry<Value>(_ attempt: (_ isRepeated: Bool) throws(ObjectStoreError) -> Value) throws(ObjectStoreError) -> Value {
         let deadline = clock.now + Self.retryWindow
-        var failures = 0
+        var backoff = RetryPause(Self.pauses)
         while true {
-            do throws(ObjectStoreError) { return try attempt(failures > 0) } catch {
-                failures += 1
-                guard case .unavailable = error, failures < Self.attemptsMax, clock.now < deadline, !isStopped.load(ordering: .relaxed)
+            do throws(ObjectStoreError) { return try attempt(backoff.failures > 0) } catch {
+                let pause = backoff.failed()
+                guard case .unavailable = error, backoff.failures < Self.attemptsMax, clock.now < deadline, !isStopped.load(ordering: .relaxed)
                 else { throw error }
                 let percent = jitter.withLock { Int.random(in: 50...100, using: &$0) }
-                sleep(Self.firstPause * (1 << (failures - 1)) * percent / 100)
+                sleep(pause * percent / 100)
             }
         }
     }

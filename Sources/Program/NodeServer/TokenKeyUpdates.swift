@@ -35,19 +35,21 @@ struct TokenKeyUpdates {
     /// Refreshes the keys periodically, until cancelled.
     /// - Parameter areRead: the result of ``begin()``.
     func run(areRead: Bool) async {
-        var wait = options.backoff.lowerBound
+        var backoff = RetryPause(options.backoff)
+        var wait = backoff.failed()
         var loggedError: String? = areRead ? nil : ""
         while !Task.isCancelled {
             await pause(loggedError == nil ? refresh : wait, isFailing: loggedError != nil)
             do throws(Problem) {
                 try await read()
                 if loggedError != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
-                (wait, loggedError) = (options.backoff.lowerBound, nil)
+                backoff.reset()
+                loggedError = nil
             } catch {
                 if loggedError != error.description { environment.log(.error, "\(error); keeping the current keys") }
                 loggedError = error.description
-                wait = min(wait * 2, options.backoff.upperBound)
             }
+            wait = backoff.failed()
         }
     }
 

@@ -123,13 +123,13 @@ final class RecoveryAttempt {
         // The controller confirms too. The point of a later controller, which replaces this one, is then never older.
         let all = [controller] + reported(transactionShards + groupShards + partitions)
         require(.confirmLeadership, of: all, else: "has changed its leader") { attempt, _ in
-            attempt.awaitUploads(of: attempt.reported(attempt.partitions), pause: Self.uploadPauses.lowerBound)
+            attempt.awaitUploads(of: attempt.reported(attempt.partitions), pause: RetryPause(Self.uploadPauses))
         }
     }
 
     // MARK: - Publishing
 
-    private func awaitUploads(of waiting: [RecoveryMark], pause: Duration) {
+    private func awaitUploads(of waiting: [RecoveryMark], pause: RetryPause) {
         ask(.upload, of: waiting, at: currentLeader) { attempt, results in
             let image = attempt.context.gateway.metadata
             let ended = attempt.topics.filter { image.topics[$0.name]?.id != $0.id || image.topics[$0.name]?.uploadsRecords == false }
@@ -146,7 +146,9 @@ final class RecoveryAttempt {
                 return attempt.publish()
             }
             attempt.status = "\(attempt.name(of: first.group)) has not uploaded its records"
-            attempt.after(pause) { $0.awaitUploads(of: left, pause: min(pause * 2, Self.uploadPauses.upperBound)) }
+            var pause = pause
+            let wait = pause.failed()
+            attempt.after(wait) { [pause] in $0.awaitUploads(of: left, pause: pause) }
         }
     }
 

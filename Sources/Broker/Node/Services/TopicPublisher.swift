@@ -173,15 +173,11 @@ private struct PublishedStream {
 private struct PublishingPause {
     private(set) var until = Instant.origin
     private(set) var reason = ""
-    private var next = Self.shortest
-
-    private static let shortest: Duration = .seconds(1)
-    private static let longest: Duration = .seconds(60)
+    private var pause = RetryPause(.seconds(1) ... .seconds(60))
 
     mutating func begin(at now: Instant, because reason: String) {
         self.reason = reason
-        until = now + next
-        next = min(next * 2, Self.longest)
+        until = now + pause.failed()
     }
 }
 

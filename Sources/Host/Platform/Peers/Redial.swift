@@ -9,12 +9,11 @@ struct Redial {
     /// A connection that ends sooner than this counts as a failed attempt.
     private static let brief: Duration = .seconds(1)
 
-    private let limits: PeerLimits
     private var state = State.ready
-    private var failures = 0
+    private var pause: RetryPause
     private var began = Instant.origin
 
-    init(_ limits: PeerLimits) { self.limits = limits }
+    init(_ limits: PeerLimits) { pause = RetryPause(min(limits.retryMin, limits.retryMax)...limits.retryMax) }
 
     /// Begins an attempt. Returns false if an attempt or a backoff is in progress.
     mutating func begin() -> Bool {
@@ -31,9 +30,7 @@ struct Redial {
     /// - Returns: the backoff before the next attempt. It has jitter, so that nodes that failed together do not retry together.
     mutating func failed(using random: inout SeededRandom) -> Duration {
         state = .pausing
-        let pause = min(limits.retryMax, limits.retryMin * (1 << min(failures, 16)))
-        failures += 1
-        return pause * Double.random(in: 0.5...1, using: &random)
+        return pause.failed() * Double.random(in: 0.5...1, using: &random)
     }
 
     /// The pause is over.
@@ -47,7 +44,7 @@ struct Redial {
     /// - Returns: the pause before the next attempt if there must be one.
     mutating func ended(at now: Instant, using random: inout SeededRandom) -> Duration? {
         if now - began < Self.brief { return state == .ready ? failed(using: &random) : nil }
-        failures = 0
+        pause.reset()
         due()
         return nil
     }

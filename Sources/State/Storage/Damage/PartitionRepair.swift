@@ -16,7 +16,7 @@ final class PartitionRepair {
     private(set) var isProbing = false
     private(set) var nextProbe = Instant.origin
     private var probes = 0
-    private var failedProbes = 0
+    private var probePause = RetryPause(.milliseconds(100) ... .milliseconds(6400))
     /// The damage for which the last probe found a copy.
     private var repairable: SegmentDamage?
     private var source: NodeID?
@@ -41,7 +41,10 @@ final class PartitionRepair {
     private var now: Instant { partition.environment.clock.now }
 
     /// New damage is probed at once.
-    func damageFound() { (nextProbe, failedProbes) = (.origin, 0) }
+    func damageFound() {
+        nextProbe = .origin
+        probePause.reset()
+    }
 
     // MARK: - Probing
 
@@ -63,7 +66,7 @@ final class PartitionRepair {
             partition.replica.giveLeadership(toOneOf: outcome.source.map { [$0] } ?? outcome.undecided)
             guard case .records = outcome.response else {
                 // The first probes often fail only because the other nodes are starting.
-                if outcome.response == .unavailable, failedProbes >= 5, trouble == nil { note(Self.withoutSource) }
+                if outcome.response == .unavailable, probePause.failures >= 5, trouble == nil { note(Self.withoutSource) }
                 return recheck(damage)
             }
             source = outcome.source
@@ -93,10 +96,10 @@ final class PartitionRepair {
     private func finishProbe(_ damage: SegmentDamage, isRepairable: Bool) {
         isProbing = false
         if isRepairable {
-            (repairable, failedProbes) = (damage, 0)
+            repairable = damage
+            probePause.reset()
         } else {
-            nextProbe = min(nextProbe, now + .milliseconds(100 << min(failedProbes, 6)))
-            failedProbes += 1
+            nextProbe = min(nextProbe, now + probePause.failed())
         }
         changed()
     }
