@@ -12,7 +12,7 @@ struct ConnectionAcceptor: Sendable {
     let limits: ConnectionLimits
     let registry: ConnectionRegistry
     let connections: @Sendable (_ core: Int) -> CoreConnections
-    let proxyLines = LogLimiter()
+    let proxyLines = LogLimiter<AllLines>(lines: 20, per: .seconds(200))
 
     /// Closes a connection whose rejection has been logged.
     private struct Refused: Error {}

@@ -10,13 +10,6 @@ import Testing
         #expect(!FairShare.allows(own: 1, total: 6401, limit: 6400))
     }
 
-    @Test func omittedLogLinesAreCountedInTheNextOne() {
-        let limiter = LogLimiter(burst: 2, interval: .seconds(10))
-        #expect((0..<5).map { limiter.line("\($0)", at: .origin) } == ["0", "1", nil, nil, nil])
-        #expect(limiter.line("5", at: .origin + .seconds(10)) == "5 (3 similar lines were omitted)")
-        #expect(limiter.line("6", at: .origin + .seconds(10)) == nil)
-    }
-
     @Test func aShortenedNameEndsWithAWholeScalar() {
         #expect((0...5).map { "a€b".prefix(bytesMax: $0) } == ["", "a", "a", "a", "a€", "a€b"])
     }

@@ -84,17 +84,4 @@ import Testing
         try folder.write("rubbish", to: "store.p12")
         #expect(try problem { $0.certificate = folder.file("store.p12") }.hasSuffix("nor is it a PKCS#12 store"))
     }
-
-    @Test func linesThatRepeatAreCounted() {
-        var lines = RepeatedLines()
-        var now = Instant.origin
-        #expect(lines.pass("a", at: now) == 0)
-        for _ in 0..<59 {
-            now = now + .seconds(1)
-            #expect(lines.pass("a", at: now) == nil)
-        }
-        #expect(lines.pass("b", at: now) == 0)
-        #expect(lines.pass("a", at: now + .seconds(1)) == 59)
-        for number in 0..<5000 { #expect(lines.pass("\(number)", at: now) == 0) }
-    }
 }

@@ -24,10 +24,13 @@ struct RebalanceLogTests {
     }
 
     @Test func eachRebalanceIsALineAndAFloodOfThemAFew() throws {
-        var news = RebalanceLog()
-        let lines = (0..<50).compactMap { _ in news.line("g", fact(5)) }
-        #expect(lines == Array(repeating: "group g rebalanced after sessionExpired m-1: generation 7, 2 members, 320 ms", count: 10))
-        #expect(news.line("h", fact(6))?.hasSuffix("; 40 earlier rebalances were not logged") == true)
-        #expect(news.line("h", fact(6))?.hasSuffix("320 ms") == true)
+        var lines: [String] = []
+        let meter = RebalanceMeter { lines.append($0) }
+        for group in 0..<50 { meter.logRebalance(of: "g\(group)", fact(5)) }
+        #expect(lines == (0..<10).map { "group g\($0) rebalanced after sessionExpired m-1: generation 7, 2 members, 320 ms" })
+        meter.logRebalance(of: "h", fact(6))
+        #expect(lines.last?.hasSuffix("; 40 earlier rebalances were not logged") == true)
+        meter.logRebalance(of: "h", fact(6))
+        #expect(lines.last?.hasSuffix("320 ms") == true)
     }
 }

@@ -52,7 +52,7 @@ package final class GatewayShared: Sendable {
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
     package let limitRejections = LimitRejections()
-    let autoCreationLog = LogLimiter()
+    let autoCreationLog = LogLimiter<AllLines>(lines: 20, per: .seconds(200))
     let mutant: Mutant?
 
     package init(

@@ -6,7 +6,7 @@ package final class LimitRejections: Sendable {
     /// How long a rejection stays in the health verdict.
     private static let reported: Duration = .seconds(60)
 
-    private let logged = Mutex(RecentlyLogged<[String]>())
+    private let logged = LogLimiter<[String]>(per: .seconds(600), keysMax: 256)
     private let latest = Mutex<(subject: String, at: Instant)?>(nil)
 
     /// Logs each user and limit once in 10 minutes.
@@ -16,7 +16,7 @@ package final class LimitRejections: Sendable {
     package func note(_ subject: String, of user: String, limit: String, reason: String, in environment: any NodeEnvironment) {
         latest.withLock { $0 = (subject, environment.clock.now) }
         let key = [user.prefix(bytesMax: 256), limit]
-        guard logged.withLock({ $0.allows(key, at: environment.clock.now) }) else { return }
+        guard logged.admit(key, at: environment.clock.now) != nil else { return }
         environment.log(.warning, "rejected a request for \(subject): \(reason)")
     }
 

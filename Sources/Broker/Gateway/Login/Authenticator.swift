@@ -46,8 +46,8 @@ final class Authenticator {
     /// Logs a failed authentication, unless its address has caused the same or many others in the last minute.
     /// - Returns: the reason with which to close the connection.
     func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
-        let (isLogged, opensWindow) = shared.failedLogins.note(cause, from: connection.address)
-        if isLogged { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(cause)") }
+        let (line, opensWindow) = shared.failedLogins.note(cause, from: connection.address, at: runtime.now)
+        if let line { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(line)") }
         if opensWindow {
             _ = runtime.setTimer(at: runtime.now + FailedLogins.window) { [unowned self] in
                 for line in shared.failedLogins.endWindow() { runtime.environment.log(.info, line) }

@@ -1,5 +1,4 @@
 import Environment
-import Synchronization
 
 /// A way in which a client burdens a node.
 enum Offence: Hashable, Sendable {
@@ -14,9 +13,6 @@ enum Offence: Hashable, Sendable {
     case groupJoins
     /// The node closes its connections for any other reason.
     case closedConnections
-
-    /// Log lines for one client in one ``OffenderLog/period``. Connections are closed for many different reasons, each worth a line.
-    var linesMax: Int { self == .closedConnections ? 100 : 1 }
 }
 
 /// Limits the log lines about clients that burden the node, so that the log names such a client but is not filled by it. Any thread.
@@ -26,29 +22,18 @@ final class OffenderLog: Sendable {
         var offence: Offence
     }
 
-    private struct State {
-        var lines: [Key: Int] = [:]
-        var end = Instant.origin
-    }
-
-    /// A period begins with its first line. When it ends, all counts are reset.
     static let period = Duration.seconds(600)
-    /// Clients and offences that are remembered. At the limit further ones are logged at debug level until the period ends.
+    /// Clients and offences that are remembered. At the limit further ones are logged at debug level until a period ends.
     static let entriesMax = 1000
 
-    private let state = Mutex(State())
+    private let offences = LogLimiter<Key>(per: OffenderLog.period, keysMax: OffenderLog.entriesMax)
+    /// Connections are closed for many different reasons, each worth a line.
+    private let closings = LogLimiter<Key>(lines: 100, per: OffenderLog.period, keysMax: OffenderLog.entriesMax)
 
     /// Counts a line.
     /// - Returns: whether it is within the limits.
     func admits(_ offence: Offence, of client: ClientKey, at now: Instant) -> Bool {
-        state.withLock { state in
-            if now >= state.end { state = State(end: now + Self.period) }
-            let key = Key(client: client, offence: offence)
-            let lines = state.lines[key] ?? 0
-            guard lines < offence.linesMax, lines > 0 || state.lines.count < Self.entriesMax else { return false }
-            state.lines[key] = lines + 1
-            return true
-        }
+        (offence == .closedConnections ? closings : offences).admit(Key(client: client, offence: offence), at: now) != nil
     }
 
     /// Logs a warning about a connection's client, or a debug line if the client was recently logged for this offence.

@@ -1,5 +1,4 @@
 import Environment
-import Gateway
 import Logging
 import NIOCore
 
@@ -12,7 +11,7 @@ final class AdminListener: ChannelInboundHandler {
     private let connectionsMax: Int
     private let slots: NIOLoopBoundBox<AdminSlots>
     private let logger: Logger
-    private var logged = RecentlyLogged<String>()
+    private let logged = LogLimiter<String>(per: .seconds(600), keysMax: 256)
 
     init(connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>, logger: Logger) {
         self.connectionsMax = connectionsMax
@@ -24,7 +23,7 @@ final class AdminListener: ChannelInboundHandler {
         let connection = unwrapInboundIn(data)
         if slots.value.count >= connectionsMax, let evicted = slots.value.evict() {
             evicted.channel.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
-            if logged.allows(evicted.address, at: .origin + .nanoseconds(NIODeadline.now().uptimeNanoseconds)) {
+            if logged.admit(evicted.address, at: .origin + .nanoseconds(NIODeadline.now().uptimeNanoseconds)) != nil {
                 logger.warning("admin HTTP: closed a connection from \(evicted.address) to stay within \(connectionsMax) connections")
             }
         }

@@ -46,6 +46,7 @@ extension PeerHub {
         if peers[node]?.pairing.choosesHere == true { socket.write(.chosen) }
         if socket.told != own { tellOwn(socket) }
         socket.flush()
+        peers[node]?.failedDials = 0
         settle("node \(node)")
         log(.info, "connected to node \(node) (\(socket.remote))")
         events?.introduced(peer)
@@ -115,7 +116,8 @@ extension PeerHub {
         let cause = NetworkErrorText.cause(error)
         events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error))
         // Stay quiet during the first attempts, about two seconds in total: nodes that start together need that long to listen.
-        if events != nil { complain("node \(node) cannot be reached at \(dialled.address): \(cause)", about: "node \(node)", first: 8) }
+        if events != nil { peers[node]?.failedDials += 1 }
+        if peers[node]?.failedDials ?? 0 >= 8 { complain("node \(node) cannot be reached at \(dialled.address): \(cause)", about: "node \(node)") }
         peers[node]?.pairing.failed(dialled.lane)
         perform(node)
     }

@@ -13,6 +13,8 @@ final class PeerHub {
         /// Nil if the peer is known only from an incoming connection.
         var address: PeerAddress?
         var pairing: Pairing
+        /// Attempts to connect that have failed since the last connection.
+        var failedDials = 0
     }
 
     let loop: any EventLoop
@@ -25,7 +27,8 @@ final class PeerHub {
     let outbox: PeerOutbox
     private let say: Log
     let clock: any Environment.Clock
-    private var complaints = Complaints()
+    /// By the node or address that they are about. Malformed input can cause many different ones.
+    private let warnings = LogLimiter<String>(lines: 16, per: .seconds(60))
     var random: SeededRandom
     var own: PeerIntroduction
     var features: PeerFeatures
@@ -57,11 +60,11 @@ final class PeerHub {
     func log(_ level: LogLevel, _ text: String) { say(level, text) }
 
     /// Logs a warning, with a rate limit on repetitions.
-    func complain(_ text: String, about subject: String, first: Int = 1) {
-        if let due = complaints.tell(text, about: subject, first: first) { say(.warning, due) }
+    func complain(_ text: String, about subject: String) {
+        if let permit = warnings.admit(subject, text: text, at: clock.now) { say(.warning, permit.line(text)) }
     }
 
-    func settle(_ subject: String) { complaints.settle(subject) }
+    func settle(_ subject: String) { warnings.forget(subject) }
 
     // MARK: Calls from the node
 

@@ -1,7 +1,6 @@
 public import Environment
 public import NIOCore
 import NIOSSL
-import Synchronization
 
 /// Server-side TLS for accepted connections. Queues handshakes, uses the newest certificates, and logs failures.
 public final class TLSAcceptor: Sendable {
@@ -11,7 +10,7 @@ public final class TLSAcceptor: Sendable {
     private let queues: HandshakeQueues
     private let patience: TimeAmount
     private let environment: any NodeEnvironment
-    private let lines = Mutex(RepeatedLines())
+    private let lines = LogLimiter<String>(per: .seconds(60))
 
     /// - Parameters:
     ///   - name: the listener's name, for the log.
@@ -75,7 +74,7 @@ public final class TLSAcceptor: Sendable {
 
     private func tell(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
         let address = remote?.ipAddress ?? "unknown"
-        guard let before = lines.withLock({ $0.pass("\(address) \(failure.cause)", at: environment.clock.now) }) else { return }
+        guard let before = lines.admit("\(address) \(failure.cause)", at: environment.clock.now)?.omitted else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"
         environment.log(
             failure.isNotable ? .warning : .debug,

@@ -1,7 +1,6 @@
 public import Environment
 public import NIOCore
 import NIOSSL
-import Synchronization
 
 /// Mutual TLS between nodes. Each side must present a certificate from a trusted CA. It must name the node (`node-3` for node 3) in its
 /// common name or in a subject alternative name.
@@ -9,7 +8,7 @@ public final class TLSPeers: Sendable {
     private let contexts: TLSContexts
     private let policy: TLSPolicy
     private let environment: any NodeEnvironment
-    private let lines = Mutex(RepeatedLines())
+    private let lines = LogLimiter<String>(per: .seconds(60))
 
     /// - Parameter policy: a policy of `contexts` that requests the peer's certificate.
     public init(_ contexts: TLSContexts, policy: TLSPolicy, environment: any NodeEnvironment) {
@@ -74,7 +73,7 @@ public final class TLSPeers: Sendable {
 
     private func tell(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
         let address = remote?.ipAddress ?? "unknown"
-        guard let before = lines.withLock({ $0.pass("\(address) \(failure.cause)", at: environment.clock.now) }) else { return }
+        guard let before = lines.admit("\(address) \(failure.cause)", at: environment.clock.now)?.omitted else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"
         environment.log(
             failure.isNotable || before > Self.restartsMax ? .warning : .info,

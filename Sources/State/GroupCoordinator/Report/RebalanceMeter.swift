@@ -8,8 +8,15 @@ package final class RebalanceMeter {
     /// From the generation to its assignment, or from the target assignment until all members have reached it.
     package private(set) var syncs = DurationHistogram()
 
-    private var rebalanceLog = RebalanceLog()
-    private var restless = RestlessGroups()
+    private static let nameBytesMax = 256
+    /// How long a group that rebalances without pause is left out of the log.
+    private static let silence: Duration = .seconds(600)
+
+    private let allGroups = LogLimiter<AllLines>(lines: 10, per: .seconds(1))
+    private let eachGroup = LogLimiter<String>(lines: 10, per: .seconds(10), thenSilentFor: RebalanceMeter.silence)
+    /// The limiters' clock. It follows the wall time of the rebalances, but never goes back.
+    private var now = Instant.origin
+    private var lastWallMilliseconds: Int64 = 0
     private let log: (String) -> Void
 
     /// - Parameter log: receives the log lines about rebalances.
@@ -35,9 +42,23 @@ package final class RebalanceMeter {
     }
 
     func logRebalance(of group: String, _ fact: RebalanceFact) {
-        let now = fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds)
-        guard !restless.isSilenced(group, at: now), let line = rebalanceLog.line(group, fact) else { return }
-        log(line + restless.noteLine(about: group, at: now))
+        let wall = max(0, fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds))
+        now = now + min(.milliseconds(max(0, wall - lastWallMilliseconds)), Self.silence)
+        lastWallMilliseconds = wall
+        let group = group.prefix(bytesMax: Self.nameBytesMax)
+        guard !eachGroup.isExhausted(group, at: now), let omitted = allGroups.admit(at: now)?.omitted else { return }
+        // The cause has the same name as in `martlet groups explain --output json`, which shows the full history.
+        let cause = fact.causes.first.map {
+            " after \($0.kind)\($0.member.isEmpty ? "" : " \($0.member.prefix(bytesMax: Self.nameBytesMax))")"
+        }
+        var line = "group \(group) rebalanced\(cause ?? ""): "
+        line += "generation \(fact.generation), \(fact.members) members, \(fact.joinMilliseconds) ms"
+        if omitted > 0 { line += "; \(omitted) earlier rebalances were not logged" }
+        if eachGroup.admit(group, at: now)?.isLast == true {
+            let minutes = Self.silence.milliseconds / 60_000
+            line += "; it rebalances without pause, so its rebalances of the next \(minutes) minutes are not logged"
+        }
+        log(line)
     }
 
     private static func nanoseconds(_ milliseconds: Int64) -> Int64 { min(max(0, milliseconds), .max / 1_000_000) * 1_000_000 }
