@@ -21,8 +21,8 @@ struct TopicOperationTests {
 
     private let defaults = TopicDefaults(partitions: 2, replicationFactor: 1)
 
-    private func outcome(_ topic: TopicCreation, in image: MetadataImage) -> Result<TopicRecord, OperationError> {
-        image.createTopics([topic], defaults: defaults, limits: MetadataLimits()).value[0]
+    private func outcome(_ topic: TopicCreation, in image: MetadataImage, offline: Set<NodeID> = []) -> Result<TopicRecord, OperationError> {
+        image.createTopics([topic], defaults: defaults, limits: MetadataLimits(), offline: offline).value[0]
     }
 
     private func kind(_ topic: TopicCreation, in image: MetadataImage = image(nodes: 1)) -> OperationError.Kind? {
@@ -31,11 +31,11 @@ struct TopicOperationTests {
 
     @Test(arguments: [(Int32(3), Int16(1)), (3, 2), (3, 3), (5, 1), (5, 2), (5, 3), (5, 4)])
     func newPartitionsHaveALiveMajorityWhileNodesAreDown(nodes: Int32, factor: Int16) throws {
-        var topic = Self.topic("t", 20, factor)
-        topic.offlineNodes = nodes == 3 ? [NodeID(2)] : [NodeID(2), NodeID(3)]
-        for partition in try outcome(topic, in: Self.image(nodes: nodes, racks: ["a", "b", "c"])).get().partitions {
+        let topic = Self.topic("t", 20, factor)
+        let offline: Set<NodeID> = nodes == 3 ? [NodeID(2)] : [NodeID(2), NodeID(3)]
+        for partition in try outcome(topic, in: Self.image(nodes: nodes, racks: ["a", "b", "c"]), offline: offline).get().partitions {
             let replicas = Set(partition.replicas)
-            #expect(replicas.count == Int(factor) && replicas.subtracting(topic.offlineNodes).count > replicas.count / 2)
+            #expect(replicas.count == Int(factor) && replicas.subtracting(offline).count > replicas.count / 2)
         }
     }
 

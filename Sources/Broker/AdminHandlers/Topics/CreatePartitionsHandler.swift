@@ -33,12 +33,11 @@ struct CreatePartitionsHandler: RequestHandler {
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
         var wanted = message.topics.filter { times[$0.name] == 1 }.map { increase(of: $0, request) }
         let offline = cluster.offlineNodes
-        for index in wanted.indices { wanted[index].offlineNodes = offline }
         let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
         controllerClient.perform { [wanted] image in
-            image.createPartitions(wanted, limits: limits, validateOnly: validateOnly)
+            image.createPartitions(wanted, limits: limits, offline: offline, validateOnly: validateOnly)
         } done: { [wanted] result in
             charge.settle(result) { $0.count }
             var response = CreatePartitionsResponse()

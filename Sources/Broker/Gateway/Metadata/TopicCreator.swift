@@ -27,12 +27,10 @@ package final class TopicCreator {
         let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
         let hasArchive = shared.environment.archive != nil
         let offline = cluster.offlineNodes
-        var wanted = wanted
-        for index in wanted.indices { wanted[index].offlineNodes = offline }
         controllerClient.perform(
-            { [wanted] image in
+            { image in
                 let defaults = image.topicDefaults(node: node, staticConfigs: statics, hasArchive: hasArchive)
-                return image.createTopics(wanted, defaults: defaults, limits: limits, validateOnly: validateOnly)
+                return image.createTopics(wanted, defaults: defaults, limits: limits, offline: offline, validateOnly: validateOnly)
             }, done: done)
     }
 

@@ -7,8 +7,6 @@ package struct PartitionIncrease: Sendable {
     package var count: Int32
     /// The replicas of each new partition; nil: placed by ``ReplicaPlacement``.
     package var assignments: [[NodeID]]?
-    /// The nodes that were down at the time of the request.
-    package var offlineNodes: Set<NodeID> = []
 
     package init(topic: String, count: Int32, assignments: [[NodeID]]?) {
         self.topic = topic
@@ -19,16 +17,17 @@ package struct PartitionIncrease: Sendable {
 
 extension MetadataImage {
     /// Decides requests to add partitions. Each topic succeeds or fails independently, and later ones see the effect of earlier ones.
+    /// - Parameter offline: the nodes that were down at the time of the request.
     /// - Returns: the new partitions or an error for each topic, in request order.
     package func createPartitions(
-        _ wanted: [PartitionIncrease], limits: MetadataLimits, validateOnly: Bool = false
+        _ wanted: [PartitionIncrease], limits: MetadataLimits, offline: Set<NodeID> = [], validateOnly: Bool = false
     ) -> MetadataDecision<[Result<[PartitionRecord], OperationError>]> {
         var after = self
         var partitionsLeft = limits.partitionsPerRequestMax
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { increase -> Result<[PartitionRecord], OperationError> in
             do throws(OperationError) {
-                let (command, partitions) = try after.command(for: increase, limits: limits, partitionsLeft: &partitionsLeft)
+                let (command, partitions) = try after.command(for: increase, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
                 after.replay(command)
                 commands.append(command)
                 return .success(partitions)
@@ -40,7 +39,7 @@ extension MetadataImage {
     }
 
     private func command(
-        for increase: PartitionIncrease, limits: MetadataLimits, partitionsLeft: inout Int
+        for increase: PartitionIncrease, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: inout Int
     ) throws(OperationError) -> (MetadataCommand, [PartitionRecord]) {
         guard let topic = topics[increase.topic] else {
             throw OperationError(.unknownTopic, "The topic '\(increase.topic)' does not exist")
@@ -69,7 +68,7 @@ extension MetadataImage {
             for assignment in assignments { try check(assignment, count: factor) }
             replicas = assignments
         } else {
-            replicas = try place(added, replicationFactor: factor, offline: increase.offlineNodes)
+            replicas = try place(added, replicationFactor: factor, offline: offline)
         }
         partitionsLeft -= added
         let partitions = replicas.enumerated().map { PartitionRecord(group: group(after: $0.offset), replicas: $0.element) }

@@ -3,17 +3,19 @@ package import Environment
 extension MetadataImage {
     /// Decides the creation of topics. Each succeeds or fails independently, and later ones see the effect of earlier ones.
     ///
-    /// - Parameter validateOnly: whether to return the results without any commands.
+    /// - Parameters:
+    ///   - offline: the nodes that were down at the time of the request.
+    ///   - validateOnly: whether to return the results without any commands.
     /// - Returns: the new record or an error for each topic, in request order.
     package func createTopics(
-        _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, validateOnly: Bool = false
+        _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID> = [], validateOnly: Bool = false
     ) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var after = self
         var partitionsLeft = limits.partitionsPerRequestMax
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { topic -> Result<TopicRecord, OperationError> in
             do throws(OperationError) {
-                let record = try after.record(of: topic, defaults: defaults, limits: limits, partitionsLeft: &partitionsLeft)
+                let record = try after.record(of: topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
                 let command = MetadataCommand.createTopic(record)
                 after.replay(command)
                 commands.append(command)
@@ -26,7 +28,7 @@ extension MetadataImage {
     }
 
     private func record(
-        of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: inout Int
+        of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: inout Int
     ) throws(OperationError) -> TopicRecord {
         if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
         guard !TopicName.isInternal(topic.name) else {
@@ -41,7 +43,7 @@ extension MetadataImage {
         }
         let replicas =
             topic.assignments.isEmpty
-            ? try placed(topic, defaults: defaults, limits: limits, partitionsLeft: partitionsLeft) : try assigned(topic)
+            ? try placed(topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: partitionsLeft) : try assigned(topic)
         guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionLimit(at: featureLevel).count else {
             throw tooMany(replicas.count, limits)
         }
@@ -62,7 +64,7 @@ extension MetadataImage {
     // MARK: - Replicas
 
     private func placed(
-        _ topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, partitionsLeft: Int
+        _ topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: Int
     ) throws(OperationError) -> [[NodeID]] {
         guard topic.partitions == -1 || topic.partitions > 0 else {
             throw OperationError(
@@ -77,7 +79,7 @@ extension MetadataImage {
         let count = Int(topic.partitions == -1 ? defaults.partitions : topic.partitions)
         let factor = Int(topic.replicationFactor == -1 ? defaults.replicationFactor : topic.replicationFactor)
         guard count <= partitionsLeft else { throw tooMany(count, limits) }
-        return try place(count, replicationFactor: factor, offline: topic.offlineNodes)
+        return try place(count, replicationFactor: factor, offline: offline)
     }
 
     /// Replicas for `count` new partitions.

@@ -13,8 +13,6 @@ package struct TopicCreation: Sendable {
     /// Empty: placed by ``ReplicaPlacement``.
     package var assignments: [ManualAssignment]
     package var configs: [ConfigUpdate]
-    /// The nodes that were down at the time of the request.
-    package var offlineNodes: Set<NodeID> = []
 
     package init(
         name: String, id: KafkaUUID, partitions: Int32 = -1, replicationFactor: Int16 = -1, assignments: [ManualAssignment] = [],
