@@ -8,6 +8,7 @@ import KafkaProtocol
 /// - v1: pattern types (KIP-290). v2: flexible. v3: users as resources (KIP-373).
 struct CreateAclsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...3
+    static let forwarding = ForwardingRule.never
 
     let accessControl: AccessControl
     let controllerClient: ControllerClient

@@ -10,6 +10,7 @@ import KafkaProtocol
 /// - v1: whether the replication factor may change (KIP-860).
 struct AlterPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let cluster: ClusterState
     let controllerClient: ControllerClient

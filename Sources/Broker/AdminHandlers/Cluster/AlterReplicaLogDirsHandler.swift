@@ -9,6 +9,7 @@ import KafkaProtocol
 /// - v2: flexible.
 struct AlterReplicaLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

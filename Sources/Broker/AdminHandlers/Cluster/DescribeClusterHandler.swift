@@ -14,6 +14,7 @@ import Quotas
 /// - On request: begins or continues a flush of the archive (`ArchiveFlushId`, a Martlet extension).
 struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

@@ -13,6 +13,7 @@ import Storage
 /// - On request: compaction progress (`IncludeCompaction`, a Martlet extension).
 struct DescribeLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule.logDirsOfAllNodes
 
     let runtime: CoreRuntime
     let shared: GatewayShared

@@ -15,6 +15,7 @@ import Storage
 /// Any node can respond, even a follower, because it queries all live nodes.
 struct DescribeQuorumHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let shared: GatewayShared

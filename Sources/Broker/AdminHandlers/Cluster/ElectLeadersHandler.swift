@@ -12,6 +12,7 @@ import KafkaProtocol
 /// see ``UncleanElection``.
 struct ElectLeadersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let shared: GatewayShared

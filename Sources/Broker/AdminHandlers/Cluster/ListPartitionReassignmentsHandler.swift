@@ -7,6 +7,7 @@ import KafkaProtocol
 /// ListPartitionReassignments, v0 (KIP-455): the reassignments in progress.
 struct ListPartitionReassignmentsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule.never
 
     let cluster: ClusterState
 

@@ -8,6 +8,7 @@ import Replication
 /// UnregisterBroker, v0: removes a decommissioned node from the cluster's metadata. The node must hold no replicas.
 struct UnregisterBrokerHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let shared: GatewayShared

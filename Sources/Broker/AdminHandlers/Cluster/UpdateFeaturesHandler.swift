@@ -11,6 +11,7 @@ import KafkaProtocol
 /// The level rises automatically once every node supports the next one. It cannot be downgraded.
 struct UpdateFeaturesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let controllerClient: ControllerClient
 

@@ -8,6 +8,7 @@ import KafkaProtocol
 /// - v1: throttle time as in v0. v2: flexible.
 struct AlterConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let configAlterer: ConfigAlterer
 

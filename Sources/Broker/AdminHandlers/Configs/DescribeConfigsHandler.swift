@@ -10,6 +10,7 @@ import KafkaProtocol
 /// - v3: types and documentation (KIP-569). v4: flexible.
 struct DescribeConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

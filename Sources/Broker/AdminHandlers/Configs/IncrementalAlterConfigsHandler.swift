@@ -8,6 +8,7 @@ import KafkaProtocol
 /// - v1: flexible.
 struct IncrementalAlterConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let configAlterer: ConfigAlterer
 

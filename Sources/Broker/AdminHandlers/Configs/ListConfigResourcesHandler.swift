@@ -10,6 +10,7 @@ import KafkaProtocol
 /// - v1: the requested resource types, or all for an empty list.
 struct ListConfigResourcesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

@@ -10,6 +10,7 @@ import Quotas
 /// - v1: flexible.
 struct AlterClientQuotasHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let controllerClient: ControllerClient
 

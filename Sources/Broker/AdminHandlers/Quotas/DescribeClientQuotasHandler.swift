@@ -8,6 +8,7 @@ import Quotas
 /// - v1: flexible.
 struct DescribeClientQuotasHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let cluster: ClusterState
 

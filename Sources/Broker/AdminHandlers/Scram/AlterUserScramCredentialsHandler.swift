@@ -6,6 +6,7 @@ import KafkaProtocol
 /// AlterUserScramCredentials, v0 (KIP-554): sets and deletes SCRAM credentials. Passwords arrive salted.
 struct AlterUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule.never
 
     let controllerClient: ControllerClient
 

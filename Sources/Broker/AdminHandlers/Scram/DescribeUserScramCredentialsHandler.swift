@@ -6,6 +6,7 @@ import KafkaProtocol
 /// DescribeUserScramCredentials, v0 (KIP-554): the SCRAM users and their mechanisms. It returns no salts or keys.
 struct DescribeUserScramCredentialsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule.never
 
     let cluster: ClusterState
 

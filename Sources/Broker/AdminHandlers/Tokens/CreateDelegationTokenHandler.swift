@@ -10,6 +10,7 @@ import NIOCore
 /// - v2: flexible. v3: tokens for another owner (KIP-373).
 struct CreateDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let shared: GatewayShared

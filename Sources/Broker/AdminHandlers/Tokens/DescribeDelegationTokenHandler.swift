@@ -9,6 +9,7 @@ import NIOCore
 /// - v2: flexible. v3: the token's requester (KIP-373).
 struct DescribeDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let cluster: ClusterState

@@ -7,6 +7,7 @@ import KafkaProtocol
 /// - v2: flexible.
 struct ExpireDelegationTokenHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let delegationTokens: DelegationTokens
 

@@ -11,6 +11,7 @@ import KafkaProtocol
 /// Responds when the new partitions have leaders, or at the request's timeout.
 struct CreatePartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

@@ -15,6 +15,7 @@ import KafkaProtocol
 /// Responds when the partitions have leaders, so that a client can produce at once, or at the request's timeout.
 struct CreateTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...7
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

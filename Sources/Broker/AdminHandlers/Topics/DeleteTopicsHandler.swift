@@ -12,6 +12,7 @@ import KafkaProtocol
 /// Responds when the deletion is committed, which makes the topic invisible. Its files are deleted in the background.
 struct DeleteTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+    static let forwarding = ForwardingRule.never
 
     let cluster: ClusterState
     let quotas: QuotaEnforcer

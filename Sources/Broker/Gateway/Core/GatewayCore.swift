@@ -46,7 +46,7 @@ package final class GatewayCore {
 
     package private(set) lazy var forwardingLinks = ForwardingLinks(runtime: runtime, shared: shared, connections: connections)
     private lazy var forwarder = Forwarder(
-        runtime: runtime, shared: shared, cluster: cluster, links: forwardingLinks, workers: workers, decodingLimits: decodingLimits)
+        runtime: runtime, shared: shared, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
     let router: Router
     /// Indexed by API key.
     private var handlers: [(any RequestHandler)?] = []

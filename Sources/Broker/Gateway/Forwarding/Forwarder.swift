@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import KafkaMessages
 import KafkaProtocol
 import Replication
 
@@ -11,14 +10,15 @@ final class Forwarder {
     let cluster: ClusterState
     let links: ForwardingLinks
     private let workers: RequestWorkers
+    private let router: Router
     private let decodingLimits: DecodingLimits
 
     init(
         runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
-        decodingLimits: DecodingLimits
+        router: Router, decodingLimits: DecodingLimits
     ) {
         (self.runtime, self.shared, self.cluster, self.links) = (runtime, shared, cluster, links)
-        (self.workers, self.decodingLimits) = (workers, decodingLimits)
+        (self.workers, self.router, self.decodingLimits) = (workers, router, decodingLimits)
     }
 
     /// The node that serves a destination now; nil if none is known.
@@ -43,57 +43,22 @@ final class Forwarder {
                         + "level \(FeatureLevel.forwarding): see martlet cluster status"))
             return true
         }
+        guard let rule = router.forwarding(of: request.apiKey), let forward = rule.forward else { return false }
+        if rule.carriesMembers { session.carriesMembers = true }
         let partitions = PartitionPlans(request: request, metadata: cluster.metadata, shared: shared)
         let coordinators = CoordinatorPlans(request: request, metadata: cluster.metadata, workers: workers)
-        func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
-            self.start(request, in: session, makePlan)
-        }
-        if Self.memberAPIs.contains(request.apiKey) { session.carriesMembers = true }
-        switch request.apiKey {
-        case .produce: return start(partitions.produce)
-        case .listOffsets: return start(partitions.listOffsets)
-        case .offsetForLeaderEpoch: return start(partitions.offsetForLeaderEpoch)
-        case .deleteRecords: return start(partitions.deleteRecords)
-        case .describeProducers: return start(partitions.describeProducers)
-        case .writeTxnMarkers: return start(partitions.writeTxnMarkers)
-        case .describeLogDirs: return start { (message: DescribeLogDirsRequest) in partitions.describeLogDirs(message, from: servingNodes) }
-        case .joinGroup: return start(coordinators.joinGroup)
-        case .syncGroup: return start(coordinators.syncGroup)
-        case .heartbeat: return start(coordinators.heartbeat)
-        case .leaveGroup: return start(coordinators.leaveGroup)
-        case .consumerGroupHeartbeat:
-            return start { (message: ConsumerGroupHeartbeatRequest) in coordinators.consumerGroupHeartbeat(message, in: session) }
-        case .offsetCommit: return start(coordinators.offsetCommit)
-        case .txnOffsetCommit: return start(coordinators.txnOffsetCommit)
-        case .offsetDelete: return start(coordinators.offsetDelete)
-        case .offsetFetch: return request.version < 8 ? start(coordinators.offsetFetchOfOneGroup) : start(coordinators.offsetFetch)
-        case .describeGroups: return start(coordinators.describeGroups)
-        case .consumerGroupDescribe: return start(coordinators.consumerGroupDescribe)
-        case .deleteGroups: return start(coordinators.deleteGroups)
-        case .listGroups: return start { (message: ListGroupsRequest) in coordinators.listGroups(message, from: servingNodes) }
-        case .initProducerId: return start(coordinators.initProducerID)
-        case .addPartitionsToTxn: return start(coordinators.addPartitionsToTxn)
-        case .addOffsetsToTxn: return start(coordinators.addOffsetsToTxn)
-        case .endTxn: return start(coordinators.endTxn)
-        case .describeTransactions: return start(coordinators.describeTransactions)
-        case .listTransactions:
-            return start { (message: ListTransactionsRequest) in coordinators.listTransactions(message, from: servingNodes) }
-        // Every node serves the other APIs on any listener. A fetch forwards only some of its partitions: see `LeaderReads`.
-        default: return false
-        }
+        return forward(ForwardingPlanner(forwarder: self, request: request, session: session, partitions: partitions, coordinators: coordinators))
     }
-
-    private static let memberAPIs: [ApiKey] = [.joinGroup, .syncGroup, .heartbeat, .consumerGroupHeartbeat]
 
     /// This node, and the others that a direct listener would list. If one of them is unreachable, the client gets an error instead of a
     /// list that may be incomplete. A node whose process has ended leads nothing.
-    private var servingNodes: [NodeID] {
+    var servingNodes: [NodeID] {
         let (presence, unlisted) = (cluster.presence, cluster.unlistedNodes)
         let others = cluster.metadata.nodes.keys.filter { $0 != shared.node && !unlisted.contains($0) && !presence.gone.contains($0) }
         return (others + [shared.node]).sorted()
     }
 
-    private func start<Message, Outcome>(
+    func start<Message, Outcome>(
         _ request: Request, in session: ForwardingSession, _ makePlan: (Message) -> RequestPlan<Message, Outcome>?
     ) -> Bool {
         let message: Message

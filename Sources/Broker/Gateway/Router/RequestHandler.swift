@@ -10,6 +10,9 @@ package protocol RequestHandler: SendableMetatype {
     /// The versions that ApiVersions advertises and the connection accepts.
     static var versions: ClosedRange<Int16> { get }
 
+    /// How a single-address listener gets the request to its leader or coordinator. There is no default, so that a new API must decide.
+    static var forwarding: ForwardingRule { get }
+
     /// Authorizes a request, and removes from the message what its client may not access.
     static func admit(_ message: inout Message, for access: Access) -> Admission<Answer>
 

@@ -1,15 +1,17 @@
 import Environment
 package import KafkaProtocol
 
-/// One API: its versions, and how its handler is created from the parts of a core.
+/// One API: its versions, its forwarding, and how its handler is created from the parts of a core.
 package struct Route: Sendable {
     let apiKey: ApiKey
     let versions: ClosedRange<Int16>
+    let forwarding: ForwardingRule
     fileprivate let makeHandler: @Sendable (GatewayCore) -> any RequestHandler
 
     package init<Handler: RequestHandler>(_ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
         apiKey = Handler.Answer.apiKey
         versions = Handler.versions
+        forwarding = Handler.forwarding
         self.makeHandler = { makeHandler($0) }
     }
 }
@@ -33,6 +35,9 @@ package struct Router: Sendable {
 
     /// nil: the API is not served.
     package func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { routesByKey[Int(apiKey.rawValue)]?.versions }
+
+    /// nil: the API is not served.
+    func forwarding(of apiKey: ApiKey) -> ForwardingRule? { routesByKey[Int(apiKey.rawValue)]?.forwarding }
 
     /// The handlers of one core, indexed by API key.
     func makeHandlers(from core: GatewayCore) -> [(any RequestHandler)?] { routesByKey.map { $0?.makeHandler(core) } }

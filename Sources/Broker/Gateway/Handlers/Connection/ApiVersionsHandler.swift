@@ -10,6 +10,7 @@ import KafkaProtocol
 /// - v5: the client names the cluster and the node that it expects, and must bootstrap again if it has reached another (KIP-1242).
 struct ApiVersionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule.never
 
     private let cluster: ClusterState
     /// In order of key, as every client expects.

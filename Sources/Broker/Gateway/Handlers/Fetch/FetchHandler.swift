@@ -11,6 +11,8 @@ import KafkaProtocol
 /// - v16: the address of the current leader (KIP-951). v17, v18: fields for replicas only.
 final class FetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...18
+    /// The handler itself forwards the partitions that the local replicas cannot serve: see ``LeaderReads``.
+    static let forwarding = ForwardingRule.never
 
     // A class, so that each pending request holds all of these through one reference.
     let runtime: CoreRuntime

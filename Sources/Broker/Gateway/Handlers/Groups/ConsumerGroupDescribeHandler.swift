@@ -8,6 +8,7 @@ import KafkaProtocol
 /// - v1: whether each member uses the classic protocol (KIP-1099).
 struct ConsumerGroupDescribeHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.consumerGroupDescribe) }
 
     let cluster: ClusterState
     let accessControl: AccessControl

@@ -15,6 +15,9 @@ import PeerCalls
 /// - v1: regular expressions; the client makes its member id (KIP-1082).
 struct ConsumerGroupHeartbeatHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule(carriesMembers: true) { planner in
+        planner.start { (message: ConsumerGroupHeartbeatRequest) in planner.coordinators.consumerGroupHeartbeat(message, in: planner.session) }
+    }
 
     let runtime: CoreRuntime
     let shared: GatewayShared

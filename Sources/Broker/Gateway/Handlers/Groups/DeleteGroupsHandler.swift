@@ -6,6 +6,7 @@ import KafkaProtocol
 /// - v1: throttle time. v2: flexible. v3: error messages.
 struct DeleteGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.deleteGroups) }
 
     let coordinatorClient: CoordinatorClient
 

@@ -11,6 +11,7 @@ import KafkaProtocol
 /// - From v5, on request: why the groups rebalanced (`ExplainRebalances`, a Martlet extension).
 struct DescribeGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.describeGroups) }
 
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient

@@ -14,6 +14,7 @@ import KafkaProtocol
 /// Waits briefly for shards without a leader, because a client's back-off is longer than an election.
 struct FindCoordinatorHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
+    static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
     let shared: GatewayShared

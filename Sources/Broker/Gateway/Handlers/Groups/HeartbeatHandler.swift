@@ -7,6 +7,7 @@ import KafkaProtocol
 /// - v1: throttle time. v3: static members. v4: flexible.
 struct HeartbeatHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+    static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.heartbeat) }
 
     let shared: GatewayShared
     let coordinatorClient: CoordinatorClient

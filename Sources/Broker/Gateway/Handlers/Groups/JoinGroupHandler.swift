@@ -7,6 +7,7 @@ import KafkaProtocol
 /// - v6: flexible. v7: protocol type. v8: reason (KIP-800). v9: skip assignment (KIP-814).
 struct JoinGroupHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...9
+    static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.joinGroup) }
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects

@@ -7,6 +7,7 @@ import PeerCalls
 /// - v1: throttle time. v3: many members at once (KIP-345). v4: flexible. v5: reason (KIP-800).
 struct LeaveGroupHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.leaveGroup) }
 
     let runtime: CoreRuntime
     let shared: GatewayShared

@@ -9,6 +9,9 @@ import KafkaProtocol
 /// - v1: throttle time. v3: flexible. v4: states, and a filter by them (KIP-518). v5: types, and a filter by them (KIP-848).
 struct ListGroupsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule { planner in
+        planner.start { (message: ListGroupsRequest) in planner.coordinators.listGroups(message, from: planner.servingNodes) }
+    }
 
     let cluster: ClusterState
     let accessControl: AccessControl

@@ -10,6 +10,7 @@ import KafkaProtocol
 /// Unknown partitions are rejected here. The coordinator gets the others, by topic name.
 struct OffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.offsetCommit) }
 
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient

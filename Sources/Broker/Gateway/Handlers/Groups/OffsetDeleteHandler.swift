@@ -5,6 +5,7 @@ import KafkaProtocol
 /// OffsetDelete, v0: deletes the committed offsets of topics that the group is not subscribed to (KIP-496).
 struct OffsetDeleteHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.offsetDelete) }
 
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient

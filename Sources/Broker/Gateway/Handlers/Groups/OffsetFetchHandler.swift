@@ -12,6 +12,9 @@ import KafkaProtocol
 /// - From v8, on request: the offset history instead of the offsets (`IncludeHistory`, a Martlet extension).
 struct OffsetFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...10
+    static let forwarding = ForwardingRule {
+        $0.request.version < 8 ? $0.start($0.coordinators.offsetFetchOfOneGroup) : $0.start($0.coordinators.offsetFetch)
+    }
     /// Five of librdkafka's default heartbeat intervals. A member that has been silent for longer may never send another heartbeat.
     private static let memberSilenceMax: Duration = .seconds(15)
 

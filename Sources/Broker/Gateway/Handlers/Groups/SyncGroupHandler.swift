@@ -6,6 +6,7 @@ import KafkaProtocol
 /// - v1: throttle time. v3: static members. v4: flexible. v5: protocol type and name (KIP-559).
 struct SyncGroupHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.syncGroup) }
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects

@@ -8,6 +8,7 @@ import NIOCore
 /// - v1: session lifetime (KIP-368). v2: flexible.
 struct SaslAuthenticateHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule.never
 
     let authenticator: Authenticator
 

@@ -7,6 +7,7 @@ import KafkaProtocol
 /// - v0: the tokens follow without request headers. v1: they follow in SaslAuthenticate requests (KIP-152).
 struct SaslHandshakeHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
+    static let forwarding = ForwardingRule.never
 
     let authenticator: Authenticator
 

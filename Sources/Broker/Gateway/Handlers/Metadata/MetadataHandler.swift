@@ -18,6 +18,7 @@ import KafkaProtocol
 /// creates the topic afterwards.
 struct MetadataHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
+    static let forwarding = ForwardingRule.never
 
     let shared: GatewayShared
     let cluster: ClusterState

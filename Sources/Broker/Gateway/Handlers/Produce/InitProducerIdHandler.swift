@@ -13,6 +13,7 @@ import TransactionCoordinator
 /// - v4: PRODUCER_FENCED. v5: as v4.
 struct InitProducerIdHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.initProducerID) }
 
     let shared: GatewayShared
     let cluster: ClusterState

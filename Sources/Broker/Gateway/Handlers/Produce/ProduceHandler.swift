@@ -21,6 +21,7 @@ import Storage
 /// served as acks=all, so an acknowledged record is committed. acks=0 has no response: an error closes the connection, as in Kafka.
 final class ProduceHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
+    static let forwarding = ForwardingRule { $0.start($0.partitions.produce) }
 
     // A class, so that each pending request holds all of these through one reference.
     let runtime: CoreRuntime

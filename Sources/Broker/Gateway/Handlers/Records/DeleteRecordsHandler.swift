@@ -8,6 +8,7 @@ import Storage
 /// - v2: flexible.
 struct DeleteRecordsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule { $0.start($0.partitions.deleteRecords) }
 
     let cluster: ClusterState
     let partitions: PartitionClient

@@ -6,6 +6,7 @@ import Storage
 /// DescribeProducers, v0: the idempotent producers in each partition's state (KIP-664). Every replica responds.
 struct DescribeProducersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule { $0.start($0.partitions.describeProducers) }
 
     let partitions: PartitionClient
 

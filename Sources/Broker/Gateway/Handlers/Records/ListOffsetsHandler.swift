@@ -13,6 +13,7 @@ import Storage
 /// A duplicate partition gets one result, INVALID_REQUEST. An unknown isolation level gets UNKNOWN_SERVER_ERROR, as in Kafka.
 struct ListOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...11
+    static let forwarding = ForwardingRule { $0.start($0.partitions.listOffsets) }
 
     let partitions: PartitionClient
 

@@ -7,6 +7,7 @@ import Storage
 /// - v1: the epoch in the response. v2: the client's current leader epoch. v3: also for consumers. v4: flexible.
 struct OffsetForLeaderEpochHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+    static let forwarding = ForwardingRule { $0.start($0.partitions.offsetForLeaderEpoch) }
 
     let partitions: PartitionClient
 

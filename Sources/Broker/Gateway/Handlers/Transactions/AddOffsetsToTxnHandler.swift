@@ -7,6 +7,7 @@ import TransactionCoordinator
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: as v3.
 struct AddOffsetsToTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.addOffsetsToTxn) }
 
     let cluster: ClusterState
     let transactionJoiner: TransactionJoiner

@@ -8,6 +8,7 @@ import TransactionCoordinator
 /// DescribeTransactions, v0 (KIP-664): each transactional id is described by its coordinator.
 struct DescribeTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.describeTransactions) }
 
     let cluster: ClusterState
     let accessControl: AccessControl

@@ -7,6 +7,7 @@ import TransactionCoordinator
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v5: the producer gets a new epoch for its next transaction (KIP-890).
 struct EndTxnHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
+    static let forwarding = ForwardingRule { $0.start($0.coordinators.endTxn) }
 
     let coordinatorClient: CoordinatorClient
 

@@ -9,6 +9,9 @@ import TransactionCoordinator
 /// - v2: a filter by a pattern of ids (KIP-1152).
 struct ListTransactionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
+    static let forwarding = ForwardingRule { planner in
+        planner.start { (message: ListTransactionsRequest) in planner.coordinators.listTransactions(message, from: planner.servingNodes) }
+    }
 
     let runtime: CoreRuntime
     let cluster: ClusterState

@@ -8,6 +8,7 @@ import Storage
 /// - v2: transaction version.
 struct WriteTxnMarkersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...2
+    static let forwarding = ForwardingRule { $0.start($0.partitions.writeTxnMarkers) }
 
     let partitions: PartitionClient
 

@@ -1,0 +1,40 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+/// How a single-address listener forwards the requests of one API. Each ``RequestHandler`` declares its rule.
+package struct ForwardingRule: Sendable {
+    /// Whether the requests show that members of consumer groups use the connection.
+    let carriesMembers: Bool
+    /// Returns false if this node's own handler is to serve the request.
+    let forward: (@Sendable (ForwardingPlanner) -> Bool)?
+
+    init(carriesMembers: Bool = false, _ forward: (@Sendable (ForwardingPlanner) -> Bool)?) {
+        (self.carriesMembers, self.forward) = (carriesMembers, forward)
+    }
+
+    /// Every node can serve the API on any listener.
+    package static let never = ForwardingRule(nil)
+
+    /// The rule of DescribeLogDirs, whose handler is in a module that cannot see the plans.
+    package static let logDirsOfAllNodes = ForwardingRule { planner in
+        planner.start { (message: DescribeLogDirsRequest) in planner.partitions.describeLogDirs(message, from: planner.servingNodes) }
+    }
+}
+
+/// One request, and the plans from which its ``ForwardingRule`` chooses.
+struct ForwardingPlanner {
+    let forwarder: Forwarder
+    let request: Request
+    let session: ForwardingSession
+    let partitions: PartitionPlans
+    let coordinators: CoordinatorPlans
+
+    var servingNodes: [NodeID] { forwarder.servingNodes }
+
+    /// Decodes the request, and forwards it as planned.
+    /// - Returns: false if this node's own handler is to serve the request.
+    func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
+        forwarder.start(request, in: session, makePlan)
+    }
+}
