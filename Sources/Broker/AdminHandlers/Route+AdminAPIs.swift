@@ -6,33 +6,53 @@ extension Route {
         // Topics
         Route {
             CreatePartitionsHandler(
-                shared: $0.shared, cluster: $0.cluster, quotas: $0.quotas, leaderWaits: $0.leaderWaits,
+                localNode: $0.shared.localNode, cluster: $0.cluster, quotas: $0.quotas, leaderWaits: $0.leaderWaits,
                 controllerClient: $0.controllerClient)
         },
         Route {
             CreateTopicsHandler(
-                shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas, leaderWaits: $0.leaderWaits,
+                localNode: $0.shared.localNode, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
+                leaderWaits: $0.leaderWaits,
                 topicCreator: $0.topicCreator)
         },
         Route { DeleteTopicsHandler(cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient) },
-        Route { DescribeTopicPartitionsHandler(shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl) },
+        Route {
+            DescribeTopicPartitionsHandler(
+                localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl)
+        },
 
         // Configs
         Route { AlterConfigsHandler(configAlterer: ConfigAlterer($0)) },
-        Route { DescribeConfigsHandler(shared: $0.shared, cluster: $0.cluster) },
+        Route { DescribeConfigsHandler(localNode: $0.shared.localNode, cluster: $0.cluster) },
         Route { IncrementalAlterConfigsHandler(configAlterer: ConfigAlterer($0)) },
-        Route { ListConfigResourcesHandler(shared: $0.shared, cluster: $0.cluster) },
+        Route { ListConfigResourcesHandler(localNode: $0.shared.localNode, cluster: $0.cluster) },
 
         // Cluster
         Route { AlterPartitionReassignmentsHandler(cluster: $0.cluster, controllerClient: $0.controllerClient) },
-        Route { AlterReplicaLogDirsHandler(shared: $0.shared, cluster: $0.cluster) },
-        Route { DescribeClusterHandler(shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl) },
-        Route { DescribeLogDirsHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, partitions: $0.partitions) },
-        Route { DescribeQuorumHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster) },
-        Route { ElectLeadersHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, leaderWaits: $0.leaderWaits) },
+        Route { AlterReplicaLogDirsHandler(localNode: $0.shared.localNode, cluster: $0.cluster) },
+        Route {
+            DescribeClusterHandler(
+                localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
+                archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
+        },
+        Route {
+            DescribeLogDirsHandler(runtime: $0.runtime, localNode: $0.shared.localNode, cluster: $0.cluster, partitions: $0.partitions)
+        },
+        Route {
+            DescribeQuorumHandler(
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
+                recovery: $0.shared.recovery, cluster: $0.cluster)
+        },
+        Route {
+            ElectLeadersHandler(
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
+                cluster: $0.cluster, leaderWaits: $0.leaderWaits)
+        },
         Route { ListPartitionReassignmentsHandler(cluster: $0.cluster) },
         Route {
-            UnregisterBrokerHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, controllerClient: $0.controllerClient)
+            UnregisterBrokerHandler(
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
+                cluster: $0.cluster, controllerClient: $0.controllerClient)
         },
         Route { UpdateFeaturesHandler(controllerClient: $0.controllerClient) },
 
@@ -52,7 +72,7 @@ extension Route {
         // Delegation tokens
         Route {
             CreateDelegationTokenHandler(
-                runtime: $0.runtime, shared: $0.shared, accessControl: $0.accessControl, workers: $0.workers,
+                runtime: $0.runtime, limitRejections: $0.shared.limitRejections, accessControl: $0.accessControl, workers: $0.workers,
                 controllerClient: $0.controllerClient, delegationTokens: DelegationTokens($0))
         },
         Route {
@@ -66,10 +86,10 @@ extension Route {
 
 extension ConfigAlterer {
     fileprivate init(_ core: GatewayCore) {
-        self.init(shared: core.shared, accessControl: core.accessControl, controllerClient: core.controllerClient)
+        self.init(localNode: core.shared.localNode, accessControl: core.accessControl, controllerClient: core.controllerClient)
     }
 }
 
 extension DelegationTokens {
-    fileprivate init(_ core: GatewayCore) { self.init(shared: core.shared, controllerClient: core.controllerClient) }
+    fileprivate init(_ core: GatewayCore) { self.init(localNode: core.shared.localNode, controllerClient: core.controllerClient) }
 }

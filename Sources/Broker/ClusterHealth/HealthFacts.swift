@@ -23,7 +23,7 @@ package struct HealthFacts: Sendable {
         /// The node's own status report; nil if it was not requested or not returned.
         package var report: NodeReport?
         /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.
-        package var securityProblems: [NodeReport.Problem] = []
+        package var securityProblems: [NodeProblem] = []
 
         package init(_ id: NodeID, state: State = .active, contact: Contact = .notTried, report: NodeReport? = nil) {
             self.id = id

@@ -2,111 +2,7 @@ package import Environment
 
 /// One thing that is wrong with a cluster, and what to do about it.
 package struct HealthProblem: Sendable, Equatable {
-    /// The name of a problem in JSON and metrics. It is not an enum, because a node of a newer release may report kinds that this one does
-    /// not know.
-    package struct Kind: Sendable, Hashable, CustomStringConvertible {
-        package let name: String
-
-        package init(_ name: String) { self.name = name }
-
-        package var description: String { name }
-
-        /// Unavailable: The metadata group has no leader. Topics cannot be created or changed. Remedy: Start the nodes that are down. If
-        /// their disks are lost, see docs/operate/recovery.md.
-        package static let noController = Kind("no_controller")
-        /// Unavailable: Coordinator shards have no leader. Their consumer groups and transactions wait. Remedy: Start the nodes that are
-        /// down. If their disks are lost, see docs/operate/recovery.md.
-        package static let noCoordinator = Kind("no_coordinator")
-        /// Unavailable: Partitions can be neither read nor written. Remedy: Start the nodes that are down. If their disks are lost, see
-        /// docs/operate/recovery.md.
-        package static let noLeader = Kind("no_leader")
-        /// Unavailable: Partitions can be read, but not written. Remedy: Start the nodes that are down. If their disks are lost, see
-        /// docs/operate/recovery.md.
-        package static let noMajority = Kind("no_majority")
-        /// Degraded: Replicas of partitions, coordinator shards or the metadata are offline, lagging or not voters yet. Remedy: Wait until
-        /// they catch up. Do not stop another node.
-        package static let underReplicated = Kind("under_replicated")
-        /// Degraded or warning: The metadata and the coordinators have fewer than three voters. It is a warning if the cluster has two
-        /// nodes or a partition has two replicas, which survive no loss. Remedy: Keep three nodes running that are not leaving, and use
-        /// replication factor 3.
-        package static let tooFewVoters = Kind("too_few_voters")
-        /// Degraded: A node is stopped, is cut off, or waits for a controller before it accepts clients. Remedy: Start it, or replace it.
-        package static let nodeDown = Kind("node_down")
-        /// Degraded: Replicas are assigned to a node that the cluster does not list. Remedy: Start the node, or decommission it.
-        package static let nodeUnknown = Kind("node_unknown")
-        /// Degraded: Two running nodes have no contact with each other, or one cannot forward requests to the other. Remedy: Check the
-        /// network, the peer addresses and the certificates.
-        package static let nodesApart = Kind("nodes_apart")
-        /// Degraded: A node has had no contact with the controller for 2 s, so its ACLs and settings may be old. Remedy: Start the nodes
-        /// that are down, and check the network.
-        package static let staleMetadata = Kind("stale_metadata")
-        /// Unavailable: A node is running, but connecting to its advertised address fails or leads to another node. Remedy: Correct
-        /// `advertised`. After a reset, TLS or SASL error, check `max.connections`, the node's certificate and the login first.
-        package static let advertisedWrongly = Kind("advertised_wrongly")
-        /// Warning: A node hands over its leaderships. It still votes. Remedy: Run `cluster activate` after the maintenance.
-        package static let nodeDrained = Kind("node_drained")
-        /// Degraded: A node is being decommissioned. Remedy: Finish with `cluster remove-node`, or cancel with `cluster activate`.
-        package static let nodeLeaving = Kind("node_leaving")
-        /// Degraded: A reassignment waits for a node that is down, or has made no progress for 120 s. Or no node can take a leaving node's
-        /// replicas. Remedy: Start or add a node, or reassign the partitions.
-        package static let moveStuck = Kind("move_stuck")
-        /// Warning: A group of the consumer protocol has been `Assigning` or `Reconciling` without a new target for 120 s
-        /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that
-        /// the problem names. For a group in `Assigning`, read the coordinator's log.
-        package static let rebalanceStuck = Kind("rebalance_stuck")
-        /// Unavailable: Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has
-        /// space. Remedy: Enlarge the disk, delete topics or shorten their retention.
-        package static let diskFull = Kind("disk_full")
-        /// Warning: New partitions, consumer groups, group settings, ACLs, users, quotas or delegation tokens are rejected. Or a node has
-        /// rejected a connection in the last minute because of `max.connections` or the open file limit, or a request because of a shared
-        /// limit. Or a group's regular expression is too costly to match. Remedy: Delete what is unused, or raise the limit that the
-        /// problem names.
-        package static let limitReached = Kind("limit_reached")
-        /// Degraded or warning: A certificate has expired, or (a warning) expires within 30 days. Remedy: Replace the file.
-        package static let certificateEnds = Kind("certificate_ends")
-        /// Warning: A node cannot compact a partition. Remedy: Free disk space, or fix the reported cause.
-        package static let notCompacted = Kind("not_compacted")
-        /// Warning: Uploads to tiered storage or deletions from it fail, or more data waits than still fits on the disk. Remedy: Check the
-        /// object store.
-        package static let notArchived = Kind("not_archived")
-        /// Degraded: A node would not enforce the cluster's ACLs, or has a listener with a weaker protocol or without the cluster's
-        /// authentication. It rejects all clients. Remedy: Restart it with the cluster's security settings.
-        package static let servesNoClient = Kind("serves_no_client")
-        /// Degraded: A node serves clients without enforcing ACLs, while other nodes enforce them. Remedy: Finish enabling ACLs.
-        package static let aclsNotEnforced = Kind("acls_not_enforced")
-        /// Warning: A node lacks one of the cluster's listeners, so it gets no leaderships. Clients of that listener see its replicas as
-        /// offline, so commands that use it also report `under_replicated`. Remedy: Add the listener, or finish removing it from all nodes.
-        package static let listenerMissing = Kind("listener_missing")
-        /// Warning: A node's single-address listeners serve no client, because other nodes run an older release. Remedy: Upgrade the other
-        /// nodes.
-        package static let listenerWaiting = Kind("listener_waiting")
-        /// Warning: The nodes differ in their super users, listeners or authentication settings. Or `security.downgrade.enable` is set.
-        /// Remedy: Give all nodes the same settings, or finish the rolling restart.
-        package static let securityDiffers = Kind("security_differs")
-        /// Warning: `User:ANONYMOUS` is a super user, and a listener other than a local `PLAINTEXT` one admits clients without
-        /// authentication. Remedy: Use a named super user.
-        package static let anonymousSuperUser = Kind("anonymous_super_user")
-
-        /// Whether the node's disk is full, slow, stalled or damaged. The cluster cannot rely on such a node while another is stopped.
-        package var isDiskProblem: Bool {
-            self == Kind.diskFull
-                || [NodeProblem.Kind.slowDisk, .damagedData, .lostHistory, .outOfFiles, .replicaStalled].contains { $0.rawValue == name }
-        }
-
-        /// Whether the node leaves the archive alone, because it is not its cluster's.
-        package var barsArchive: Bool {
-            [NodeProblem.Kind.archiveNotOwned, .archiveMisplaced, .archiveAhead].contains { $0.rawValue == name }
-        }
-
-        /// Every kind that this release can report.
-        package static let all: [Kind] =
-            [
-                noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
-                staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
-                notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
-                rebalanceStuck, listenerWaiting,
-            ] + NodeProblem.Kind.allCases.map { Kind($0.rawValue) }
-    }
+    package typealias Kind = NodeProblem.Kind
 
     package enum Severity: String, Sendable, Encodable {
         /// Clients cannot read or write something now.
@@ -140,7 +36,7 @@ extension HealthProblem: Encodable {
 
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: Key.self)
-        try container.encode(kind.name, forKey: .kind)
+        try container.encode(kind.rawValue, forKey: .kind)
         try container.encode(severity, forKey: .severity)
         try container.encodeIfPresent(node?.rawValue, forKey: .node)
         try container.encode(text, forKey: .text)

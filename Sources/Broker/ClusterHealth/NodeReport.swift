@@ -2,19 +2,6 @@ package import Environment
 
 /// The status that a node reports about itself. A node of an older release leaves some of it empty.
 package struct NodeReport: Sendable {
-    /// A problem as the node describes it. The verdict adds the node's id, and passes unknown kinds through.
-    package struct Problem: Sendable, Equatable {
-        package var kind: HealthProblem.Kind
-        package var text: String
-        package var remedy: String
-
-        package init(_ kind: HealthProblem.Kind, _ text: String, remedy: String) {
-            self.kind = kind
-            self.text = text
-            self.remedy = remedy
-        }
-    }
-
     package struct Certificate: Sendable {
         /// Nil for the certificate that the node presented to the client.
         package var file: String?
@@ -62,7 +49,8 @@ package struct NodeReport: Sendable {
     /// Partitions that it cannot compact, by name.
     package var compactionFailures: [(partition: String, cause: String)] = []
     package var archive: Archive?
-    package var problems: [Problem] = []
+    /// The verdict adds the node's id, and passes unknown kinds through.
+    package var problems: [NodeProblem] = []
 
     package init(peers: [NodeID]?) { self.peers = peers }
 }

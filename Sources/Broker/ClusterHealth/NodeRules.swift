@@ -88,13 +88,13 @@ struct NodeRules {
         }
     }
 
-    private func reported(_ problem: NodeReport.Problem, by node: NodeID) -> HealthProblem {
+    private func reported(_ problem: NodeProblem, by node: NodeID) -> HealthProblem {
         var severity = HealthProblem.Severity.degraded
         if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
         if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
         // The cure is to restart further nodes, so a script that upgrades them must not wait for it.
         if problem.kind == .listenerWaiting { severity = .warning }
-        if problem.kind == .diskFull || problem.kind.name == NodeProblem.Kind.writesStalled.rawValue { severity = .unavailable }
+        if problem.kind == .diskFull || problem.kind == .writesStalled { severity = .unavailable }
         return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }
 

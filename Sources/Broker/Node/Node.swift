@@ -24,6 +24,9 @@ package final class Node: Sendable {
     let peers: any PeerLinks
     /// The liveness of the other nodes, as seen from this one.
     package let nodes = PeerTable()
+    let peerVoters = PeerVoters()
+    /// The replicas that their leaders have reported as lagging.
+    let sync = SyncTable()
     let replicationInboxes: [Inbox<ReplicationCore>]
     let inboxes: [Inbox<NodeCore>]
     /// The last metadata checkpoint at startup: the image and its log position.
@@ -42,7 +45,7 @@ package final class Node: Sendable {
     package let addresses: AddressProbes
     /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
     let standing = Mutex<Void>(())
-    private let recovered: Mutex<[RaftGroupID: RecoveredGroup]>
+    let recovered: RecoveredGroups
     let hadEarlierLife: Bool
     private let progress = Mutex(Progress())
 
@@ -94,7 +97,6 @@ package final class Node: Sendable {
         inboxes = (0..<cores).map { Inbox<NodeCore>(host: environment.cores, core: $0) }
         peerRequests = PeerRequests(environment, peers)
         addresses = AddressProbes(peerRequests)
-        let sync = SyncTable()
         let handlers = PeerHandlers(
             environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
             addresses: addresses, sync: sync)
@@ -102,13 +104,14 @@ package final class Node: Sendable {
         peerClient = NodePeerClient(own: configuration.id, remote: peerRequests, handlers: peerHandlers)
         let elections = ElectionLog(environment)
         self.elections = elections
+        let localNode = LocalNode(
+            id: configuration.id, environment: environment, limits: configuration.limits, staticConfigs: configuration.settings,
+            logins: configuration.logins, authorization: configuration.authorization, security: configuration.security,
+            mutant: configuration.mutant)
         gateway = GatewayShared(
-            node: configuration.id, environment: environment, limits: configuration.limits, metadata: MetadataCell(),
-            leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) }, nodes: nodes, sync: sync,
-            peerClient: peerClient, peers: peers,
-            staticConfigs: configuration.settings, logins: configuration.logins, authorization: configuration.authorization,
-            security: configuration.security,
-            health: NodeHealth(release: configuration.release, problems: problems), mutant: configuration.mutant)
+            localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
+            nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
+            problems: problems)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
         (self.history, gate) = (history, PeerGate(history.ledger.current))
@@ -134,7 +137,7 @@ package final class Node: Sendable {
             }
             journal = opened.journal
             hadEarlierLife = metadataCheckpoint != nil || !opened.groups.isEmpty || history.isRecovering
-            recovered = Mutex(opened.groups)
+            recovered = RecoveredGroups(opened.groups)
         } catch {
             throw refusal ?? .journal(error)
         }
@@ -148,20 +151,6 @@ package final class Node: Sendable {
         progress.withLock { $0.coresOpened += 1 }
         return core
     }
-
-    /// Removes and returns the state of a Raft group that was recovered from the journal at startup.
-    func takeRecovered(_ group: RaftGroupID) -> RecoveredGroup { recovered.withLock { $0.removeValue(forKey: group) } ?? RecoveredGroup() }
-
-    func peekRecovered(_ group: RaftGroupID) -> RecoveredGroup? { recovered.withLock { $0[group] } }
-
-    /// Puts back the result of ``takeRecovered(_:)``, for a Raft group that cannot be opened yet.
-    func restoreRecovered(_ group: RaftGroupID, _ journaled: RecoveredGroup) { recovered.withLock { $0[group] = journaled } }
-
-    /// Whether the journal has recovered state for a Raft group that has not been opened yet.
-    func hasRecovered(_ group: RaftGroupID) -> Bool { recovered.withLock { $0[group] != nil } }
-
-    /// The Raft groups that were recovered from the journal and have not been opened.
-    func unclaimedGroups() -> [RaftGroupID] { recovered.withLock { $0.keys.sorted() } }
 
     /// The number of the last synced write of the journal.
     package var durableFlush: UInt64 { journal.statistics.durableFlush }
@@ -207,7 +196,7 @@ package final class Node: Sendable {
 
     /// Records a peer's voter id. A peer with a new data directory needs the metadata before it can register that id there.
     package func introduced(_ peer: VoterID) {
-        let before = gateway.peerVoters.withLock { $0.updateValue(peer, forKey: peer.node) }
+        let before = peerVoters.update(peer)
         // The peer has a new data directory, so it is a new voter. Forget the old voter's leaderships, or those groups never elect.
         guard let before, before != peer else { return }
         gateway.leaders.forgetLed(by: peer.node)
@@ -215,10 +204,7 @@ package final class Node: Sendable {
     }
 
     /// The voter ids of the live peers that have introduced themselves.
-    var acquaintances: [VoterID] {
-        let living = nodes.living
-        return gateway.peerVoters.withLock { met in living.compactMap { met[$0] } }
-    }
+    var acquaintances: [VoterID] { nodes.living.compactMap { peerVoters[$0] } }
 
     func noteRegistered() { progress.withLock { $0.isRegistered = true } }
 

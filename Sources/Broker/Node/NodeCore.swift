@@ -41,27 +41,28 @@ package final class NodeCore: CoreBody {
         let isHome = context.isHome
         self.context = context
 
-        opener = ReplicaOpener(context)
+        opener = ReplicaOpener(context, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = PartitionFeatures()
-        leftovers = LeftoverCleaner(context, at: now)
+        leftovers = LeftoverCleaner(context, unopened: node.recovered, at: now)
         let archive = ArchiveUploader(context, features: features)
         let store = node.gateway.archive.store
         let metadata = isHome ? MetadataHost(context, opener: opener) : nil
-        let connectionLimits = isHome ? ConnectionLimitUpdater(context) : nil
+        let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let heartbeats = isHome ? PeerHeartbeats(context) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, heartbeats: $0) }
         secondCluster = isHome ? SecondClusterWatch(node) : nil
         historyRepair = HistoryRepair(context, leftovers: leftovers)
         diskWatch = isHome ? DiskWatch(context) : nil
-        selfRepair = SelfRepair(context, at: now)
+        selfRepair = SelfRepair(context, link: RepairLink(node, core: index), unopened: node.recovered, at: now)
         publisher = TopicPublisher(context, features: features)
         recoverySteps = RecoverySteps(context)
         coordinators = CoordinatorHost(context, opener: opener)
         partitions = PartitionHost(
             context, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers, archive: archive)
         steering = ReplicaSteering(
-            context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers), at: now)
+            context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers),
+            laggingReplicas: LaggingReplicaAnnouncer(node.sync), at: now)
 
         // Turns and metadata changes reach the services in this order.
         services = CoreServiceList([
@@ -96,7 +97,7 @@ package final class NodeCore: CoreBody {
             // Background work comes last, so that it does not delay the responses.
             leftovers,
             LogRetention(context, features: features, at: now),
-            LogCompactor(context, features: features, at: now),
+            LogCompactor(context, troubles: node.gateway.health.compaction, features: features, at: now),
             selfRepair,
             try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
             isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
@@ -110,10 +111,10 @@ package final class NodeCore: CoreBody {
             recoverySteps,
             isHome ? RecoveryPointTaker(context) : nil,
             ArchiveAuditor(context, features: features),
-            MemoryReporter(context),
+            MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
             isHome ? FirstUserLog(node) : nil,
             secondCluster,
-            HealthWatch(context),
+            HealthWatch(context, health: node.gateway.health.cores),
             StallReporter(context),
             FullDiskReporter(context),
         ])
@@ -130,7 +131,7 @@ package final class NodeCore: CoreBody {
 
     package func turn(at now: Instant) -> Instant? {
         replicationStep.turnBegins()
-        context.node.inboxes[index].drain(for: self)
+        context.inbox.drain(for: self)
         gateway.beginTurn(at: now)
         return services.turn(at: now)
     }

@@ -38,7 +38,8 @@ final class S3Requests: Sendable {
         while true {
             do throws(ObjectStoreError) { return try attempt(backoff.failures > 0) } catch {
                 let pause = backoff.failed()
-                guard case .unavailable = error, backoff.failures < Self.attemptsMax, clock.now < deadline, !isStopped.load(ordering: .relaxed)
+                guard case .unavailable = error, backoff.failures < Self.attemptsMax, clock.now < deadline,
+                    !isStopped.load(ordering: .relaxed)
                 else { throw error }
                 let percent = jitter.withLock { Int.random(in: 50...100, using: &$0) }
                 sleep(pause * percent / 100)

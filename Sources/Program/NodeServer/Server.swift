@@ -103,7 +103,7 @@ package struct Server {
         let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
-        node.gateway.certificates.areTold { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
+        node.gateway.health.certificates.areTold { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
             watchers.reduce(into: [:]) { all, watcher in all.merge(watcher?.expiries ?? [:], uniquingKeysWith: min) }
         }
         entry.open(node)
@@ -211,7 +211,7 @@ package struct Server {
     private func returnMemory(of node: Node) async {
         var memory = MemoryReturn()
         while !Task.isCancelled {
-            if memory.isDue(using: node.gateway.memory.shares.reduce(0) { $0 + $1.bytes }) { MemoryTuning.giveBack() }
+            if memory.isDue(using: node.gateway.health.memory.shares.reduce(0) { $0 + $1.bytes }) { MemoryTuning.giveBack() }
             await pause(.seconds(5))
         }
     }

@@ -21,7 +21,7 @@ struct ServiceManager {
     static func lacksMajority(_ node: Node) -> Bool {
         let (id, registered) = (node.configuration.id, Array(node.gateway.metadata.current.nodes.keys))
         let members = registered.isEmpty ? node.configuration.firstVoters?.map(\.node) ?? [id] : registered
-        return node.gateway.recovery.lostMajority != nil || node.gateway.nodes.presence(seenBy: id).lacksMajority(members)
+        return node.gateway.recovery.lostMajority != nil || node.nodes.presence(seenBy: id).lacksMajority(members)
     }
 
     private func send(_ message: String) {

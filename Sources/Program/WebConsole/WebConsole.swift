@@ -188,7 +188,7 @@ package actor WebConsole {
     /// Why a user whose ACLs name hosts is restricted; nil for other users. The cluster sees the node's address and not the browser's, so
     /// it would apply those ACLs to the wrong address.
     private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
-        guard let settings = node.gateway.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
+        guard let settings = node.gateway.localNode.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
         let all = node.gateway.metadata.current.rules
         let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
         // Only the listener knows the principal of an OAuth token.

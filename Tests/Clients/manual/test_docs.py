@@ -120,8 +120,8 @@ def test_a_text_above_its_word_budget_is_named(tmp_path: Path, files: dict[str, 
 @pytest.mark.parametrize(
     ("source", "complaint"),
     [
-        ('case diskHot = "disk_hot"', "disk_hot needs a comment"),
-        ('/// Warning: It is hot.\ncase diskHot = "disk_hot"', "has no `Remedy:`"),
+        ('package static let diskHot = Kind("disk_hot")', "disk_hot needs a comment"),
+        ('/// Warning: It is hot.\npackage static let diskHot = Kind("disk_hot")', "has no `Remedy:`"),
         ('log("hot [disk_hot]")', "disk_hot is explained 0 times"),
         ('// [disk_hot] It is hot. Remedy: Cool it.\nlog("hot")', "no message"),
         ('// [disk_hot] It is hot.\n// Remedy: Cool it.\nlog("hot [disk_hot]")', "is out of date"),
@@ -131,5 +131,5 @@ def test_a_problem_code_needs_an_explanation_a_message_and_a_row(tmp_path: Path,
     write_tree(tmp_path, {"PAGE/reference/problems.md": ""})
     run(ROOT / "scripts/problem-codes", tmp_path)
     run(ROOT / "scripts/problem-codes", "--check", tmp_path)
-    write_tree(tmp_path, {"Sources/NodeProblems.swift": source})
+    write_tree(tmp_path, {"Sources/NodeProblem+Kind.swift": source})
     assert complaint in run(ROOT / "scripts/problem-codes", "--check", tmp_path, status=1)

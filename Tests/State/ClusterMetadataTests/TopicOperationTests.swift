@@ -21,7 +21,8 @@ struct TopicOperationTests {
 
     private let defaults = TopicDefaults(partitions: 2, replicationFactor: 1)
 
-    private func outcome(_ topic: TopicCreation, in image: MetadataImage, offline: Set<NodeID> = []) -> Result<TopicRecord, OperationError> {
+    private func outcome(_ topic: TopicCreation, in image: MetadataImage, offline: Set<NodeID> = []) -> Result<TopicRecord, OperationError>
+    {
         image.createTopics([topic], defaults: defaults, limits: MetadataLimits(), offline: offline).value[0]
     }
 

@@ -11,7 +11,7 @@ struct AlterReplicaLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
 
     static func admit(_ message: inout AlterReplicaLogDirsRequest, for access: Access) -> Admission<AlterReplicaLogDirsResponse> {
@@ -24,7 +24,7 @@ struct AlterReplicaLogDirsHandler: RequestHandler {
         let isAdmitted = request.context.take(work: named)
         request.respond(
             Self.answer(message.dirs) { path, topic, index in
-                isAdmitted ? Self.outcome(path, cluster.metadata.topics[topic], index, shared) : .policyViolation
+                isAdmitted ? Self.outcome(path, cluster.metadata.topics[topic], index, localNode) : .policyViolation
             })
     }
 
@@ -51,9 +51,9 @@ struct AlterReplicaLogDirsHandler: RequestHandler {
         return response
     }
 
-    private static func outcome(_ path: String, _ topic: TopicRecord?, _ index: Int32, _ node: GatewayShared) -> ErrorCode {
+    private static func outcome(_ path: String, _ topic: TopicRecord?, _ index: Int32, _ node: LocalNode) -> ErrorCode {
         guard path == node.logDirectory else { return .logDirNotFound }
         guard let topic, topic.partitions.indices.contains(Int(index)) else { return .unknownTopicOrPartition }
-        return topic.partitions[Int(index)].replicas.contains(node.node) ? .none : .replicaNotAvailable
+        return topic.partitions[Int(index)].replicas.contains(node.id) ? .none : .replicaNotAvailable
     }
 }

@@ -5,6 +5,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Quotas
+import TieredStorage
 
 /// DescribeCluster, v0-v2 (KIP-700).
 ///
@@ -16,7 +17,12 @@ struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let meter: QuotaMeter
+    let refusals: Refusals
+    let archive: ArchiveStanding
+    let health: NodeHealth
     let cluster: ClusterState
     let accessControl: AccessControl
 
@@ -51,18 +57,20 @@ struct DescribeClusterHandler: RequestHandler {
         if message.includeClusterAuthorizedOperations {
             response.clusterAuthorizedOperations = accessControl.access(of: request).operationsOnCluster
         }
-        if message.includeNode { Self.describe(shared, cluster.metadata, in: &response) }
+        if message.includeNode { describe(cluster.metadata, in: &response) }
         if message.archiveFlushId != 0 { flushArchive(message.archiveFlushId, in: &response) }
         request.respond(response)
     }
 
     /// Lists every topic that uploads records, so that the client can tell which partitions no node has flushed.
     private func flushArchive(_ id: Int64, in response: inout DescribeClusterResponse) {
-        let (progress, image) = (shared.archive.flushes.request(id), cluster.metadata)
+        let (progress, image) = (archive.flushes.request(id), cluster.metadata)
         let flushed = Set(progress.flushed)
         response.archiveFlushWaiting = Int32(clamping: progress.waiting + progress.failing)
         for topic in image.topics.values.filter(\.writesToArchive).sorted(by: { $0.name < $1.name }) {
-            guard image.settings(of: topic, node: shared.node, staticConfigs: shared.staticConfigs).archiveTakesRecords else { continue }
+            guard image.settings(of: topic, node: localNode.id, staticConfigs: localNode.staticConfigs).archiveTakesRecords else {
+                continue
+            }
             let partitions = topic.partitions.indices.filter { flushed.contains(topic.partitions[$0].group) }.map { Int32($0) }
             response.archiveFlushed.append(
                 .with { ($0.topic, $0.partitionCount, $0.partitions) = (topic.name, Int32(topic.partitions.count), partitions) })
@@ -76,33 +84,33 @@ struct DescribeClusterHandler: RequestHandler {
     private static let restsMax = 1000
 
     /// Adds the node's status for `martlet doctor` and `martlet cluster status`, in fields that Kafka's protocol does not have.
-    private static func describe(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
-        response.nodeId = node.node.rawValue
-        response.timeMs = node.environment.clock.wallTime.milliseconds
-        response.heardNodes = node.nodes.living.map(\.rawValue)
-        response.shardsLacking = Int32(clamping: node.underReplicatedShards)
-        response.certificates = node.certificates.ends.sorted { $0.key < $1.key }.map { file, end in
+    private func describe(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        response.nodeId = localNode.id.rawValue
+        response.timeMs = localNode.environment.clock.wallTime.milliseconds
+        response.heardNodes = liveCluster.living.map(\.rawValue)
+        response.shardsLacking = Int32(clamping: health.underReplicatedShards)
+        response.certificates = health.certificates.ends.sorted { $0.key < $1.key }.map { file, end in
             .with {
                 $0.file = file
                 $0.endsAtMs = end.milliseconds
             }
         }
-        response.compactionTroubles = node.compactionFailures(image)
-        response.archives = node.archive.topics
-        describeHealth(node, image, in: &response)
-        response.refusals = node.refusals.all.map { refusal, count in
+        response.compactionTroubles = health.compactionFailures(image)
+        response.archives = archive.topics
+        describeHealth(image, in: &response)
+        response.refusals = refusals.all.map { refusal, count in
             .with {
                 ($0.principal, $0.address) = (refusal.principal.text, refusal.address)
                 ($0.operation, $0.resourceType, $0.resourceName) = (refusal.operation.rawValue, refusal.type.rawValue, refusal.name.text)
-                ($0.times, $0.lastMs, $0.isTrial) = (Int32(clamping: count.times), count.last.milliseconds, node.refusals.isTrial)
+                ($0.times, $0.lastMs, $0.isTrial) = (Int32(clamping: count.times), count.last.milliseconds, refusals.isTrial)
             }
         }
-        response.refusalsDropped = Int64(node.refusals.dropped)
-        response.metadataAgeMs = node.metadataAge.milliseconds
-        response.quotaRests = node.quotas.rests.prefix(restsMax).map { rest in
+        response.refusalsDropped = Int64(refusals.dropped)
+        response.metadataAgeMs = health.metadataAge.milliseconds
+        response.quotaRests = meter.rests.prefix(Self.restsMax).map { rest in
             .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
         }
-        response.memory = node.memory.shares.map { share in
+        response.memory = health.memory.shares.map { share in
             .with {
                 $0.kind = share.kind.rawValue
                 $0.bytes = Int64(share.bytes)
@@ -112,12 +120,12 @@ struct DescribeClusterHandler: RequestHandler {
     }
 
     /// The facts of the health verdict that a Metadata response does not contain.
-    private static func describeHealth(_ node: GatewayShared, _ image: MetadataImage, in response: inout DescribeClusterResponse) {
-        let diskRoom = node.diskRoomBytes
+    private func describeHealth(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        let diskRoom = health.diskRoomBytes
         response.diskRoomBytes = diskRoom ?? -1
-        response.release = node.health.release
-        response.problems = node.localProblems(image, diskRoomBytes: diskRoom).map { problem in
-            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.name, problem.text, problem.remedy) }
+        response.release = health.release
+        response.problems = health.localProblems(image, diskRoomBytes: diskRoom).map { problem in
+            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.rawValue, problem.text, problem.remedy) }
         }
         response.nodeStates = image.nodesInOrder.map { record in
             .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
@@ -125,12 +133,14 @@ struct DescribeClusterHandler: RequestHandler {
         let findings = SecurityFindings(image)
         response.securityProblems = image.nodesInOrder.flatMap { record in
             findings.problems(of: record.id).map { problem in
-                .with { ($0.nodeId, $0.kind, $0.text, $0.remedy) = (record.id.rawValue, problem.kind.name, problem.text, problem.remedy) }
+                .with {
+                    ($0.nodeId, $0.kind, $0.text, $0.remedy) = (record.id.rawValue, problem.kind.rawValue, problem.text, problem.remedy)
+                }
             }
         }
         response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
-        response.shardsWithoutLeader = Int32(clamping: node.leaderlessShards(image))
-        var left = image.moves.isEmpty ? 0 : movesMax
+        response.shardsWithoutLeader = Int32(clamping: health.leaderlessShards(image))
+        var left = image.moves.isEmpty ? 0 : Self.movesMax
         for name in left > 0 ? image.topicNamesInOrder : [] {
             let partitions = image.topics[name]?.partitions ?? []
             let moving = partitions.indices.filter { image.moves[partitions[$0].group] != nil }.prefix(left).map { Int32($0) }

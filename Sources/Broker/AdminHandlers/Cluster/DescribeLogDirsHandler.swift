@@ -16,7 +16,7 @@ struct DescribeLogDirsHandler: RequestHandler {
     static let forwarding = ForwardingRule.logDirsOfAllNodes
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
     let partitions: PartitionClient
 
@@ -34,7 +34,7 @@ struct DescribeLogDirsHandler: RequestHandler {
                 })
         }
         LogDirSurvey(
-            of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, shared: shared, partitions: partitions
+            of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, localNode: localNode, partitions: partitions
         ) {
             topics in
             runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { respond(topics, $0, request) })
@@ -57,11 +57,11 @@ struct DescribeLogDirsHandler: RequestHandler {
 
     private func respond(_ topics: LogDirSurvey.Topics, _ space: VolumeSpace, _ request: Request) {
         var directory = DescribeLogDirsResponse.DescribeLogDirsResult()
-        directory.logDir = shared.logDirectory
+        directory.logDir = localNode.logDirectory
         directory.totalBytes = space.total
         directory.usableBytes = space.usable
         directory.topics = topics
-        directory.isCordoned = cluster.metadata.state(of: shared.node) == .leaving
+        directory.isCordoned = cluster.metadata.state(of: localNode.id) == .leaving
         request.respond(DescribeLogDirsResponse.with { $0.results = [directory] })
     }
 }

@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 import Raft
 import Replication
 import Storage
@@ -18,7 +19,10 @@ struct DescribeQuorumHandler: RequestHandler {
     static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    let recovery: RecoveryGate
     let cluster: ClusterState
 
     private typealias Partition = DescribeQuorumResponse.PartitionData
@@ -37,10 +41,10 @@ struct DescribeQuorumHandler: RequestHandler {
         else {
             return Self.refuse(message, request)
         }
-        if shared.leaders.leader(of: .metadata) == nil, let lost = shared.recovery.lostMajority {
+        if liveCluster.leader(of: .metadata) == nil, let lost = recovery.lostMajority {
             return request.respond(lost.quorumResponse(for: request))
         }
-        QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in
+        QuorumSurvey(runtime: runtime, localNode: localNode, peerClient: peerClient, cluster: cluster) { reports in
             var response = DescribeQuorumResponse()
             let partition = describe(reports)
             response.topics = [
@@ -79,7 +83,7 @@ struct DescribeQuorumHandler: RequestHandler {
 
     private func describe(_ reports: [MemberReport]) -> Partition {
         var partition = Partition()
-        guard let leader = shared.leaders.leader(of: .metadata) else {
+        guard let leader = liveCluster.leader(of: .metadata) else {
             (partition.errorCode, partition.leaderId) = (.leaderNotAvailable, -1)
             partition.errorMessage = "the metadata quorum has no leader: a majority of nodes is needed"
             return partition

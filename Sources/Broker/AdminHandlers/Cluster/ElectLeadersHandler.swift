@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 
 /// ElectLeaders, v0-v2: waits until partitions are led by their preferred replica (KIP-460).
 ///
@@ -15,7 +16,9 @@ struct ElectLeadersHandler: RequestHandler {
     static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
     let cluster: ClusterState
     let leaderWaits: LeaderWaits
 
@@ -38,7 +41,10 @@ struct ElectLeadersHandler: RequestHandler {
         if message.electionType == 0 {
             finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, request)
         } else {
-            UncleanElection(places, within: wait, runtime: runtime, shared: shared, cluster: cluster) { outcomes in
+            UncleanElection(
+                places, within: wait, runtime: runtime, localNode: localNode, liveCluster: liveCluster, peerClient: peerClient,
+                cluster: cluster
+            ) { outcomes in
                 Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
             }.start()
         }
@@ -80,10 +86,10 @@ struct ElectLeadersHandler: RequestHandler {
     /// ELECTION_NOT_NEEDED if the preferred replica leads, `.none` if it may still become the leader, and otherwise an error.
     private func state(of place: Place) -> ErrorCode {
         guard let partition = cluster.metadata.partition(place.topic, place.index) else { return .unknownTopicOrPartition }
-        guard let wanted = cluster.metadata.leader(among: partition.replicas), !shared.nodes.isLost(wanted) else {
+        guard let wanted = cluster.metadata.leader(among: partition.replicas), !liveCluster.isLost(wanted) else {
             return .preferredLeaderNotAvailable
         }
-        return shared.leaders.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
+        return liveCluster.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
     }
 
     ///

@@ -23,7 +23,7 @@ final class LogDirSurvey {
     typealias Topics = [DescribeLogDirsResponse.DescribeLogDirsTopic]
 
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
     private let partitions: PartitionClient
     private let withCompaction: Bool
     private let done: (Topics) -> Void
@@ -33,17 +33,18 @@ final class LogDirSurvey {
     private var topics: Topics = []
 
     init(
-        of asked: [Asked], withCompaction: Bool, runtime: CoreRuntime, shared: GatewayShared, partitions: PartitionClient,
+        of asked: [Asked], withCompaction: Bool, runtime: CoreRuntime, localNode: LocalNode, partitions: PartitionClient,
         done: @escaping (Topics) -> Void
     ) {
         (self.asked, self.withCompaction, self.done) = (asked[...], withCompaction, done)
-        (self.runtime, self.shared, self.partitions) = (runtime, shared, partitions)
+        (self.runtime, self.partitions) = (runtime, partitions)
+        self.localNode = localNode
     }
 
     /// Surveys the next slice, and then continues by itself.
     func step() {
         let places = takeSlice()
-        let byCore = Dictionary(grouping: places.indices) { shared.owner(of: places[$0].group) }
+        let byCore = Dictionary(grouping: places.indices) { localNode.owner(of: places[$0].group) }
         var usages = [PartitionUsage?](repeating: nil, count: places.count)
         var open = byCore.count
         guard open > 0 else { return proceed() }
@@ -66,10 +67,10 @@ final class LogDirSurvey {
     /// The next requested partitions that have a replica on this node.
     private func takeSlice() -> [Place] {
         var places: [Place] = []
-        while let next = asked.first, places.count < max(1, shared.limits.raft.groupsPerTurn) {
+        while let next = asked.first, places.count < max(1, localNode.limits.raft.groupsPerTurn) {
             if nextIndex < next.topic.partitions.count {
                 let (partition, index) = (next.topic.partitions[nextIndex], Int32(nextIndex))
-                if partition.replicas.contains(shared.node), next.indices?.contains(index) ?? true {
+                if partition.replicas.contains(localNode.id), next.indices?.contains(index) ?? true {
                     places.append(Place(topic: next.topic.name, index: index, group: partition.group))
                 }
             }

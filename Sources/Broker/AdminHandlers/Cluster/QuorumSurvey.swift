@@ -6,7 +6,8 @@ import Replication
 /// Queries every live node for its replicas of some Raft groups. Confined to its core.
 final class QuorumSurvey {
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let peerClient: any PeerClient
     private let done: ([MemberReport]) -> Void
     private var reports: [MemberReport] = []
     private var open: Set<NodeID>
@@ -18,9 +19,14 @@ final class QuorumSurvey {
 
     ///
     /// - Parameter done: gets the reports, sorted by node.
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, done: @escaping ([MemberReport]) -> Void) {
-        (self.runtime, self.shared, self.done) = (runtime, shared, done)
-        open = cluster.presence.living.union([shared.node])
+    init(
+        runtime: CoreRuntime, localNode: LocalNode, peerClient: any PeerClient, cluster: ClusterState,
+        done: @escaping ([MemberReport]) -> Void
+    ) {
+        (self.runtime, self.done) = (runtime, done)
+        self.localNode = localNode
+        self.peerClient = peerClient
+        open = cluster.presence.living.union([localNode.id])
     }
 
     func survey(_ groups: [RaftGroupID]) {
@@ -28,7 +34,7 @@ final class QuorumSurvey {
         cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
         for node in open.sorted() {
             cancellations.append(
-                runtime.ask({ shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                runtime.ask({ peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
                     guard let reports else { return }
                     self.reports += reports
                     open.remove(node)

@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 import Replication
 
 /// UnregisterBroker, v0: removes a decommissioned node from the cluster's metadata. The node must hold no replicas.
@@ -11,7 +12,9 @@ struct UnregisterBrokerHandler: RequestHandler {
     static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
     let cluster: ClusterState
     let controllerClient: ControllerClient
 
@@ -26,9 +29,9 @@ struct UnregisterBrokerHandler: RequestHandler {
         // target.
         let moving: [RaftGroupID] = cluster.metadata.moves.keys.sorted()
         let groups: [RaftGroupID] = [RaftGroupID.metadata] + cluster.metadata.coordinators.flatMap(\.groups) + moving
-        QuorumSurvey(runtime: runtime, shared: shared, cluster: cluster) { reports in
+        QuorumSurvey(runtime: runtime, localNode: localNode, peerClient: peerClient, cluster: cluster) { reports in
             let reports = Dictionary(grouping: reports, by: \.group)
-            let votes = zip(groups, shared.leaders.leaders(of: groups)).count { group, leader in
+            let votes = zip(groups, liveCluster.leaders(of: groups)).count { group, leader in
                 guard let leader, let reports = reports[group] else { return true }
                 return !reports.provesNoVote(of: node, leader: leader.node)
             }

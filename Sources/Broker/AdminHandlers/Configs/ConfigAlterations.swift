@@ -26,7 +26,7 @@ struct AlteredResource {
 
 /// Validates and authorizes changes of settings, and passes them to the controller.
 struct ConfigAlterer {
-    let shared: GatewayShared
+    let localNode: LocalNode
     let accessControl: AccessControl
     let controllerClient: ControllerClient
 
@@ -62,8 +62,8 @@ struct ConfigAlterer {
         }
         guard !wanted.isEmpty else { return done(outcomes) }
         let alterations = wanted.map(\.alteration)
-        let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
-        let hasArchive = shared.environment.archive != nil
+        let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
+        let hasArchive = localNode.environment.archive != nil
         controllerClient.perform({ image in
             image.alterConfigs(
                 alterations, node: node, staticConfigs: statics, hasArchive: hasArchive, limits: limits, validateOnly: validateOnly)

@@ -12,7 +12,7 @@ struct DescribeConfigsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
 
     private typealias Entry = DescribeConfigsResponse.DescribeConfigsResourceResult
@@ -86,7 +86,7 @@ struct DescribeConfigsHandler: RequestHandler {
     private func values(
         of resource: DescribeConfigsRequest.DescribeConfigsResource
     ) throws(OperationError) -> [ConfigValue] {
-        let (image, node, statics) = (cluster.metadata, shared.node, shared.staticConfigs)
+        let (image, node, statics) = (cluster.metadata, localNode.id, localNode.staticConfigs)
         let name = resource.resourceName
         switch ConfigResourceType(rawValue: resource.resourceType) {
         case .topic:
@@ -98,7 +98,7 @@ struct DescribeConfigsHandler: RequestHandler {
         case .broker:
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             // Only the node itself knows its static settings.
-            guard NodeID(id) == node || BrokerListing.singleAddressIDs.contains(NodeID(id)) && shared.hasSingleAddressListeners else {
+            guard NodeID(id) == node || BrokerListing.singleAddressIDs.contains(NodeID(id)) && localNode.hasSingleAddressListeners else {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }

@@ -12,7 +12,7 @@ struct ListConfigResourcesHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
 
     static func admit(_ message: inout ListConfigResourcesRequest, for access: Access) -> Admission<ListConfigResourcesResponse> {
@@ -28,7 +28,7 @@ struct ListConfigResourcesHandler: RequestHandler {
             return request.respond(response)
         }
         let image = cluster.metadata
-        let brokers = shared.isSingleAddress(request.context.listener) ? [NodeID.singleAddress] : image.nodesInOrder.map(\.id)
+        let brokers = localNode.isSingleAddress(request.context.listener) ? [NodeID.singleAddress] : image.nodesInOrder.map(\.id)
         for type in Set(types).sorted(by: { $0.rawValue < $1.rawValue }) {
             let names: [String] =
                 switch type {

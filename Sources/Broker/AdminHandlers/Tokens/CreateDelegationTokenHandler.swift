@@ -13,7 +13,7 @@ struct CreateDelegationTokenHandler: RequestHandler {
     static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let limitRejections: LimitRejections
     let accessControl: AccessControl
     let workers: RequestWorkers
     let controllerClient: ControllerClient
@@ -67,7 +67,7 @@ struct CreateDelegationTokenHandler: RequestHandler {
                 case .failure(let error): refuse(ErrorCode(error))
                 case .success(let refusal?):
                     if refusal.kind == .limitExceeded, let reason = refusal.message {
-                        shared.limitRejections.note(
+                        limitRejections.note(
                             "a delegation token", of: "\(requester)", limit: "tokens", reason: "\(requester): \(reason)",
                             in: runtime.environment)
                     }

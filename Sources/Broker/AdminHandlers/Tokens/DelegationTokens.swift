@@ -6,13 +6,13 @@ import KafkaProtocol
 
 /// What the handlers of delegation tokens have in common.
 struct DelegationTokens {
-    let shared: GatewayShared
+    let localNode: LocalNode
     let controllerClient: ControllerClient
 
     /// The node's settings for tokens. Anonymous clients, and clients that authenticated with a token, may not send token requests.
     func rules(for request: Request) -> Result<TokenRules, ErrorCode> {
         if request.isAuthenticatedByToken || request.context.principal == .anonymous { return .failure(.delegationTokenRequestNotAllowed) }
-        return shared.tokens.map { .success($0) } ?? .failure(.delegationTokenAuthDisabled)
+        return localNode.tokens.map { .success($0) } ?? .failure(.delegationTokenAuthDisabled)
     }
 
     /// Changes the expiry time of the token that has this password.
@@ -29,7 +29,7 @@ struct DelegationTokens {
         case .success(let known): rules = known
         }
         let (fingerprint, principal) = (TokenSecret.fingerprint(of: password), Name("\(request.context.principal)"))
-        let now = shared.environment.clock.wallTime
+        let now = localNode.environment.clock.wallTime
         controllerClient.perform { image in
             image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now))
         } done: { result in

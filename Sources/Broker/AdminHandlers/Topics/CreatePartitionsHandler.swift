@@ -13,7 +13,7 @@ struct CreatePartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...3
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
     let quotas: QuotaEnforcer
     let leaderWaits: LeaderWaits
@@ -34,7 +34,7 @@ struct CreatePartitionsHandler: RequestHandler {
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
         var wanted = message.topics.filter { times[$0.name] == 1 }.map { increase(of: $0, request) }
         let offline = cluster.offlineNodes
-        let (limits, validateOnly) = (shared.limits.metadata, message.validateOnly)
+        let (limits, validateOnly) = (localNode.limits.metadata, message.validateOnly)
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
         controllerClient.perform { [wanted] image in

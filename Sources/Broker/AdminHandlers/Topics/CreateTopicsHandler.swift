@@ -17,7 +17,7 @@ struct CreateTopicsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...7
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let cluster: ClusterState
     let accessControl: AccessControl
     let quotas: QuotaEnforcer
@@ -59,7 +59,7 @@ struct CreateTopicsHandler: RequestHandler {
         let charge = MutationCharge(request, quotas: quotas, strictSince: 6, validateOnly: validateOnly)
         let defaults = topicCreator.topicDefaults
         let throttled = charge.reserve(&wanted) {
-            cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata)
+            cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: localNode.limits.metadata)
         }
         topicCreator.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
             charge.settle(result) { $0.partitions.count }
@@ -116,7 +116,8 @@ struct CreateTopicsHandler: RequestHandler {
             }
             $0.numPartitions = Int32(record.partitions.count)
             $0.replicationFactor = Int16(record.partitions.first?.replicas.count ?? 0)
-            $0.configs = EffectiveConfigs(cluster.metadata, node: shared.node, staticConfigs: shared.staticConfigs).describe(record).map {
+            $0.configs = EffectiveConfigs(cluster.metadata, node: localNode.id, staticConfigs: localNode.staticConfigs).describe(record).map
+            {
                 config in
                 .with {
                     $0.name = config.definition.name

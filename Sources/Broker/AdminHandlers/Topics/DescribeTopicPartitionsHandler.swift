@@ -10,7 +10,8 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
     let cluster: ClusterState
     let accessControl: AccessControl
 
@@ -30,8 +31,8 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
         }
         let access = accessControl.access(of: request)
         let names = asked.isEmpty ? image.topicNamesInOrder.filter { access.shows(.topic, $0) } : asked
-        let describer = TopicDescriber(request, shared: shared, cluster: cluster)
-        var left = max(1, min(Int(message.responsePartitionLimit), shared.limits.metadata.describedPartitionsMax))
+        let describer = TopicDescriber(request, localNode: localNode, liveCluster: liveCluster, cluster: cluster)
+        var left = max(1, min(Int(message.responsePartitionLimit), localNode.limits.metadata.describedPartitionsMax))
         var response = DescribeTopicPartitionsResponse()
         for name in names where message.cursor.map({ Name(name) >= Name($0.topicName) }) ?? true {
             let first = message.cursor.flatMap { $0.topicName.hasSameBytes(as: name) ? Int($0.partitionIndex) : nil } ?? 0

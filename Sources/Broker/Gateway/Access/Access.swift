@@ -32,7 +32,7 @@ package struct Access {
 
     /// Whether a response may list a resource that the request did not name. Omitting it is not recorded as a denial.
     package func shows(_ type: ResourceType, _ name: String, for operation: AccessOperation = .describe) -> Bool {
-        rights.areAll || rights.allow(operation, on: type, name) || control.shared.refusals.isTrial
+        rights.areAll || rights.allow(operation, on: type, name) || control.refusals.isTrial
     }
 
     /// The client's authorized operations on a resource, as the bit field of KIP-430.
@@ -46,13 +46,13 @@ package struct Access {
     }
 
     private func refuses(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
-        let isTrial = control.shared.refusals.isTrial
+        let isTrial = control.refusals.isTrial
         if !isTrial { request.context.refusedNames.count += 1 }
         guard request.context.refusedNames.takeRecord() else { return !isTrial }
-        return control.shared.refusals.note(
+        return control.refusals.note(
             Refusal(
                 principal: Name("\(request.context.principal)"), address: request.connection.address, operation: operation, type: type,
-                name: Name(name)), in: control.shared.environment)
+                name: Name(name)), in: control.localNode.environment)
     }
 }
 
@@ -98,17 +98,19 @@ extension Access {
 
 /// Determines the permissions of clients from the newest ACLs, and caches them in their connections. Confined to its core.
 package final class AccessControl {
-    fileprivate let shared: GatewayShared
+    fileprivate let localNode: LocalNode
+    fileprivate let refusals: Refusals
     fileprivate let cluster: ClusterState
     /// nil: every client may do everything.
     private var authorizer: Authorizer?
     /// The ``MetadataImage/rulesVersion`` for which `authorizer` has its settings.
     private var authorizerVersion: UInt64?
 
-    init(shared: GatewayShared, cluster: ClusterState) {
-        self.shared = shared
+    init(localNode: LocalNode, refusals: Refusals, cluster: ClusterState) {
+        self.localNode = localNode
+        self.refusals = refusals
         self.cluster = cluster
-        authorizer = shared.authorization.map { Authorizer($0) }
+        authorizer = localNode.authorization.map { Authorizer($0) }
     }
 
     /// Whether the node has an authorizer.
@@ -119,11 +121,11 @@ package final class AccessControl {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
-        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || shared.mutant == .rightsKept {
+        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || localNode.mutant == .rightsKept {
             return known.rights
         }
         if authorizerVersion != metadata.rulesVersion {
-            (authorizer, authorizerVersion) = (shared.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
+            (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
         }
         // The authorizer is mutated in place, because it caches its results.
         let rights = authorizer?.rights(

@@ -68,8 +68,19 @@ package final class ConnectionRegistry: Sendable {
         }
     }
 
-    /// The last connection that was rejected because the node or a listener was full.
-    var overflow: (admission: Admission, at: Instant)? { lastOverflow.withLock { $0 } }
-
     package func release(_ address: String?, on listener: ListenerLimit? = nil) { counts.withLock { $0.release(address, on: listener) } }
+}
+
+extension ConnectionRegistry: ProblemSource {
+    /// How long a rejected connection is reported. A command's own connection proves that the node is not full at that very moment.
+    private static let overflowReported: Duration = .seconds(60)
+
+    func problems(given inputs: HealthInputs) -> [NodeProblem] {
+        guard let (admission, at) = lastOverflow.withLock({ $0 }), inputs.now - at < Self.overflowReported else { return [] }
+        return [
+            NodeProblem(
+                .limitReached, "it has rejected client connections in the last minute: \(admission)",
+                remedy: "raise `max.connections` or the open file limit, or find the clients that open so many connections")
+        ]
+    }
 }

@@ -11,13 +11,18 @@ package final class ClientTracer: CorePart {
     private static let timeout: Duration = .milliseconds(300)
 
     let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let peerClient: any PeerClient
     private let connections: CoreConnections
     /// Connections without members that clients have closed recently.
     private var latestCloses = LatestCloses()
 
-    init(runtime: CoreRuntime, shared: GatewayShared, connections: CoreConnections) {
-        (self.runtime, self.shared, self.connections) = (runtime, shared, connections)
+    init(runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, peerClient: any PeerClient, connections: CoreConnections) {
+        (self.runtime, self.connections) = (runtime, connections)
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
     }
 
     static func part(of core: GatewayCore) -> ClientTracer { core.clientTracer }
@@ -43,15 +48,15 @@ package final class ClientTracer: CorePart {
 
     /// Asks all cores and all other nodes. `done` gets what is known of each client, in the order of `clients`.
     func search(for clients: [LostClient], _ done: @escaping ([ClientTrace]) -> Void) {
-        let nodes = shared.nodes.living.filter { $0 != shared.node }
-        let search = ClientSearch(clients.count, open: shared.inboxes.count + nodes.count, done)
-        for index in shared.inboxes.indices {
+        let nodes = liveCluster.living.filter { $0 != localNode.id }
+        let search = ClientSearch(clients.count, open: localNode.coreCount + nodes.count, done)
+        for index in 0..<localNode.coreCount {
             on(index, { tracer, done in done(tracer.traces(of: clients)) }, done: { search.add($0) })
         }
         guard !nodes.isEmpty else { return }
         for node in nodes {
             let call = ClientTracesCall(clients: clients)
-            search.cancellations.append(runtime.ask({ shared.peerClient.send(call, to: node, done: $0) }) { search.add($0 ?? []) })
+            search.cancellations.append(runtime.ask({ peerClient.send(call, to: node, done: $0) }) { search.add($0 ?? []) })
         }
         let timer = runtime.setTimer(at: runtime.now + Self.timeout) { search.end() }
         search.cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }

@@ -3,6 +3,7 @@ import Coordination
 import Environment
 import GroupCoordinator
 import KafkaProtocol
+import Replication
 import TransactionCoordinator
 
 /// The state machine of a kind of coordinator that this node hosts.
@@ -38,17 +39,22 @@ struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
 /// Passes operations to the group and transaction coordinators of this node, on the cores that own them. Confined to its core.
 package final class CoordinatorClient: CorePart {
     let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let inboxes: [Inbox<GatewayCore>]
     private let cluster: ClusterState
     fileprivate let groupShards: OwnedShards<ConsumerGroups>
     fileprivate let transactionShards: OwnedShards<Transactions>
 
     init(
-        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, groupShards: OwnedShards<ConsumerGroups>,
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, inboxes: [Inbox<GatewayCore>], cluster: ClusterState,
+        groupShards: OwnedShards<ConsumerGroups>,
         transactionShards: OwnedShards<Transactions>
     ) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.inboxes = inboxes
         self.cluster = cluster
         self.groupShards = groupShards
         self.transactionShards = transactionShards
@@ -89,14 +95,14 @@ package final class CoordinatorClient: CorePart {
         _ done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
         on(
-            shared.owner(of: call.shard), { owner, done in owner.perform(call, done) },
+            localNode.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
                 guard case .failure(.notCoordinator(let leader)) = result else {
                     if case .failure = result { request?.context.isInDoubt = true }
                     return done(result)
                 }
-                if let leader, leader != shared.node { return done(result) }
-                let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+                if let leader, leader != localNode.id { return done(result) }
+                let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
                 guard runtime.now < deadline, request?.connection.isOpen ?? true else { return done(result) }
                 var call = call
                 call.operation = call.again ?? call.operation
@@ -113,7 +119,7 @@ package final class CoordinatorClient: CorePart {
         _ operation: @escaping CoordinatorOperation<Transactions, ProducerAnswer>,
         done: @escaping (Result<ProducerAnswer, CoordinatorError>) -> Void
     ) {
-        let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+        let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
         onTransaction(name, for: request, onFullDisk: onFullDisk, operation) { [unowned self] result in
             guard case .success(.failure(.coordinatorLoadInProgress)) = result, runtime.now < deadline, request.connection.isOpen else {
                 return done(result)
@@ -135,17 +141,17 @@ package final class CoordinatorClient: CorePart {
     /// The shards of one kind of coordinator that this node leads, according to the leader table.
     func shardsLedHere(of placement: ShardPlacement?) -> [RaftGroupID] {
         guard let shards = placement?.groups else { return [] }
-        return zip(shards, shared.leaders.leaders(of: shards)).filter { $1?.node == shared.node }.map(\.0)
+        return zip(shards, liveCluster.leaders(of: shards)).filter { $1?.node == localNode.id }.map(\.0)
     }
 
     /// Notifies the coordinator of `group` of an event. There is no response.
     func notifyGroup(_ group: String, _ event: @escaping @Sendable (ConsumerGroups, inout GroupDecision) -> Void) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return }
-        let owner = shared.owner(of: shard)
+        let owner = localNode.owner(of: shard)
         guard owner != runtime.index else {
             groupShards[shard]?.submit(event)
             return
         }
-        shared.inboxes[owner].post { $0.coordinators[shard]?.submit(event) }
+        inboxes[owner].post { $0.coordinators[shard]?.submit(event) }
     }
 }

@@ -22,7 +22,7 @@ final class GroupDisconnects {
     private static let stormWindow: Duration = .seconds(1)
 
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
     private let coordinatorClient: CoordinatorClient
     private let clientTracer: ClientTracer
 
@@ -35,9 +35,10 @@ final class GroupDisconnects {
     /// A timer is set while there are any.
     private var unreported: [Disconnect] = []
 
-    init(runtime: CoreRuntime, shared: GatewayShared, coordinatorClient: CoordinatorClient, clientTracer: ClientTracer) {
-        (self.runtime, self.shared, self.coordinatorClient, self.clientTracer) = (runtime, shared, coordinatorClient, clientTracer)
-        proxyProtocolListeners = BrokerConfigs.proxyProtocolListeners.value(in: shared.staticConfigs).map { $0.uppercased() }
+    init(runtime: CoreRuntime, localNode: LocalNode, coordinatorClient: CoordinatorClient, clientTracer: ClientTracer) {
+        (self.runtime, self.coordinatorClient, self.clientTracer) = (runtime, coordinatorClient, clientTracer)
+        self.localNode = localNode
+        proxyProtocolListeners = BrokerConfigs.proxyProtocolListeners.value(in: localNode.staticConfigs).map { $0.uppercased() }
     }
 
     /// Notes that a member uses the request's connection.
@@ -47,7 +48,7 @@ final class GroupDisconnects {
         // Non-members also commit offsets. Only in JoinGroup does an empty id mean a future member.
         if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
             if session.members.isEmpty { memberConnectionCount += 1 }
-            session.spoke(for: member, of: group, max: shared.limits.groups.membersPerConnectionMax, at: request.receivedAt)
+            session.spoke(for: member, of: group, max: localNode.limits.groups.membersPerConnectionMax, at: request.receivedAt)
         }
         return session.client
     }
@@ -97,7 +98,7 @@ final class GroupDisconnects {
     }
 
     private func isProxied(_ connection: Connection) -> Bool {
-        connection.isForwarded || shared.isSingleAddress(connection.listener)
+        connection.isForwarded || localNode.isSingleAddress(connection.listener)
             || proxyProtocolListeners.contains(connection.listener.rawValue.uppercased())
     }
 
@@ -111,12 +112,12 @@ final class GroupDisconnects {
         let disconnects = unreported
         unreported = []
         let closed = closedInWindow
-        if closed > shared.limits.groups.disconnectStormMin, closed * 5 > memberConnectionCount + closed {
+        if closed > localNode.limits.groups.disconnectStormMin, closed * 5 > memberConnectionCount + closed {
             return runtime.environment.log(
                 .info, "\(closed) connections of group members closed within a second: no member is considered dead because of that")
         }
         for disconnect in disconnects { report(disconnect, isGone: false) }
-        let delay = max(.zero, shared.limits.groups.disconnectNotice - Self.disconnectDelay)
+        let delay = max(.zero, localNode.limits.groups.disconnectNotice - Self.disconnectDelay)
         _ = runtime.setTimer(at: runtime.now + delay) { [weak self] in self?.reportGoneClients(among: disconnects) }
     }
 

@@ -40,13 +40,18 @@ package final class GatewayCore {
 
     package let fetchWaits = FetchWaits()
     // These need `connections`, which needs `self`.
-    package private(set) lazy var clientTracer = ClientTracer(runtime: runtime, shared: shared, connections: connections)
+    package private(set) lazy var clientTracer = ClientTracer(
+        runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
+        connections: connections)
     private(set) lazy var disconnects = GroupDisconnects(
-        runtime: runtime, shared: shared, coordinatorClient: coordinatorClient, clientTracer: clientTracer)
+        runtime: runtime, localNode: shared.localNode, coordinatorClient: coordinatorClient, clientTracer: clientTracer)
 
-    package private(set) lazy var forwardingLinks = ForwardingLinks(runtime: runtime, shared: shared, connections: connections)
+    package private(set) lazy var forwardingLinks = ForwardingLinks(
+        runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, metadataCell: shared.metadata, peers: shared.peers,
+        inboxes: shared.inboxes, forwardingPeers: shared.forwardingPeers, connections: connections)
     private lazy var forwarder = Forwarder(
-        runtime: runtime, shared: shared, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
+        runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, forwardingPeers: shared.forwardingPeers,
+        pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
     let router: Router
     /// Indexed by API key.
     private var handlers: [(any RequestHandler)?] = []
@@ -56,35 +61,43 @@ package final class GatewayCore {
     package init(index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget, router: Router) {
         self.shared = shared
         self.router = router
-        decodingLimits = DecodingLimits(requests: shared.limits.connections)
+        decodingLimits = DecodingLimits(requests: shared.localNode.limits.connections)
 
-        runtime = CoreRuntime(index: index, environment: shared.environment, inboxes: shared.inboxes)
-        cluster = ClusterState(shared: shared)
-        leaderWaits = LeaderWaits(runtime: runtime, leaders: shared.leaders, requestedWaitMax: shared.limits.metadata.leaderWaitMax)
-        authenticator = Authenticator(runtime: runtime, shared: shared, cluster: cluster)
-        accessControl = AccessControl(shared: shared, cluster: cluster)
-        quotas = QuotaEnforcer(runtime: runtime, shared: shared, cluster: cluster)
+        runtime = CoreRuntime(index: index, environment: shared.localNode.environment, inboxes: shared.inboxes)
+        cluster = ClusterState(
+            localNode: shared.localNode, liveCluster: shared.liveCluster, metadataCell: shared.metadata, meter: shared.quotas)
+        leaderWaits = LeaderWaits(
+            runtime: runtime, leaders: shared.leaders, requestedWaitMax: shared.localNode.limits.metadata.leaderWaitMax)
+        authenticator = Authenticator(runtime: runtime, localNode: shared.localNode, failedLogins: shared.failedLogins, cluster: cluster)
+        accessControl = AccessControl(localNode: shared.localNode, refusals: shared.refusals, cluster: cluster)
+        quotas = QuotaEnforcer(runtime: runtime, localNode: shared.localNode, meter: shared.quotas, cluster: cluster)
         workers = RequestWorkers(runtime: runtime, quotas: quotas, ordinary: shared.validationWorkers, large: shared.largeBatchWorker)
 
-        partitions = PartitionClient(runtime: runtime, shared: shared, cluster: cluster, engine: engine)
-        appendQueues = AppendQueues(runtime: runtime, engine: engine, budget: budget, limits: shared.limits.connections)
-        controllerClient = ControllerClient(runtime: runtime, owner: shared.owner(of: .metadata))
+        partitions = PartitionClient(runtime: runtime, localNode: shared.localNode, cluster: cluster, engine: engine)
+        appendQueues = AppendQueues(runtime: runtime, engine: engine, budget: budget, limits: shared.localNode.limits.connections)
+        controllerClient = ControllerClient(runtime: runtime, owner: shared.localNode.owner(of: .metadata))
         coordinatorClient = CoordinatorClient(
-            runtime: runtime, shared: shared, cluster: cluster, groupShards: coordinators, transactionShards: transactions)
+            runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, inboxes: shared.inboxes, cluster: cluster,
+            groupShards: coordinators, transactionShards: transactions)
         topicCreator = TopicCreator(
-            shared: shared, cluster: cluster, controllerClient: controllerClient, leaderWaits: leaderWaits, quotas: quotas)
+            localNode: shared.localNode, autoCreationLog: shared.autoCreationLog, cluster: cluster, controllerClient: controllerClient,
+            leaderWaits: leaderWaits, quotas: quotas)
 
         producerIDs = ProducerIDBlock(
-            controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.node, mutant: shared.mutant)
+            controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.localNode.id, mutant: shared.localNode.mutant
+        )
         transactionJoiner = TransactionJoiner(
-            runtime: runtime, shared: shared, cluster: cluster, leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
+            runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient, cluster: cluster,
+            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
         transactionalAppends = TransactionalAppends(
             runtime: runtime, engine: engine, queues: appendQueues, transactionJoiner: transactionJoiner)
         transactionParticipants = TransactionParticipants(
-            runtime: runtime, shared: shared, engine: engine, groupShards: coordinators, transactionalAppends: transactionalAppends)
+            runtime: runtime, localNode: shared.localNode, engine: engine, groupShards: coordinators,
+            transactionalAppends: transactionalAppends)
 
         connections = CoreConnections(
-            core: index, environment: shared.environment, limits: shared.limits.connections, budget: budget, server: self)
+            core: index, environment: shared.localNode.environment, limits: shared.localNode.limits.connections, budget: budget,
+            server: self)
         handlers = router.makeHandlers(from: self)
     }
 
@@ -131,7 +144,7 @@ package final class GatewayCore {
 
 extension GatewayCore: RequestServer, RequestStarter {
     package func serve(_ request: Request) {
-        if let shortfall = securityGate.shortfall(on: shared) {
+        if let shortfall = securityGate.shortfall(of: shared.localNode, in: shared.metadata) {
             return request.connection.close(.server("this node serves no client: \(shortfall.text)"))
         }
         guard authenticator.isAdmitted(request) else { return }
@@ -149,7 +162,7 @@ extension GatewayCore: RequestServer, RequestStarter {
         if !isCharged { quotas.chargeArrival(of: request) }
         let start = request.context.quotas.map { _ in runtime.now }
         guard let handler = handlers[Int(request.apiKey.rawValue)] else { violated("the connection must reject unsupported APIs") }
-        if !shared.recovery.intercepts(request, on: shared.node), !forwarder.forward(request) {
+        if !shared.recovery.intercepts(request, on: shared.localNode.id), !forwarder.forward(request) {
             handler.serve(request, limits: decodingLimits, accessControl: accessControl)
         }
         if let start { quotas.chargeTime(of: request, since: start) }
@@ -170,7 +183,9 @@ extension GatewayCore: RequestServer, RequestStarter {
 
     package func connectionOpened(_ connection: Connection) {
         guard !connection.isForwarded else { return }
-        if shared.isSingleAddress(connection.listener) { connection.forwarding = ForwardingSession(connection, forwarder: forwarder) }
+        if shared.localNode.isSingleAddress(connection.listener) {
+            connection.forwarding = ForwardingSession(connection, forwarder: forwarder)
+        }
         authenticator.connectionOpened(connection)
         if !quotas.admit(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }

@@ -19,9 +19,15 @@ package final class LimitRejections: Sendable {
         guard logged.admit(key, at: environment.clock.now) != nil else { return }
         environment.log(.warning, "rejected a request for \(subject): \(reason)")
     }
+}
 
-    /// The subject of the latest rejection, if that was recent.
-    func recent(at now: Instant) -> String? {
-        latest.withLock { $0 }.flatMap { now - $0.at < Self.reported ? $0.subject : nil }
+extension LimitRejections: ProblemSource {
+    func problems(given inputs: HealthInputs) -> [NodeProblem] {
+        guard let (subject, at) = latest.withLock({ $0 }), inputs.now - at < Self.reported else { return [] }
+        return [
+            NodeProblem(
+                .limitReached, "a limit has rejected a request for \(subject) in the last minute",
+                remedy: "search the node's log for `rejected a request`, which names the user and the limit")
+        ]
     }
 }

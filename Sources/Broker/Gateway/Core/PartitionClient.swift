@@ -23,14 +23,14 @@ enum PartitionOutcome<Value: Sendable>: Sendable {
 /// Passes operations on partitions to the storage engine of the core that owns them. Confined to its core.
 package final class PartitionClient: CorePart {
     let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
     private let cluster: ClusterState
     package let engine: any StorageEngine
     private let searches = SearchSlots()
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, engine: any StorageEngine) {
+    init(runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
         self.cluster = cluster
         self.engine = engine
     }
@@ -42,7 +42,7 @@ package final class PartitionClient: CorePart {
         of group: RaftGroupID, _ body: @escaping @Sendable (any StorageEngine, @escaping (Value) -> Void) -> Void,
         done: @escaping (Value) -> Void
     ) {
-        on(shared.owner(of: group), { owner, done in body(owner.engine, done) }, done: done)
+        on(localNode.owner(of: group), { owner, done in body(owner.engine, done) }, done: done)
     }
 
     /// The disk usage of partitions that one core owns; nil for a partition that has no replica there.

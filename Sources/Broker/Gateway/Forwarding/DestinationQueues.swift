@@ -89,7 +89,7 @@ final class DestinationQueues {
 
     private func key(of destination: Destination) -> Key {
         switch destination {
-        case .partition(let partition) where forwarder.shared.mutant == .forwardedBatchOvertakes:
+        case .partition(let partition) where forwarder.localNode.mutant == .forwardedBatchOvertakes:
             .unordered(partition.group, request: lastNumber)
         case .partition(let partition): .group(partition.group)
         case .shard(let shard): .group(shard)
@@ -149,7 +149,7 @@ final class DestinationQueues {
     private func hasFailedTooLong(_ queue: Queue) -> Bool {
         // No other node can take a node's place.
         if case .node = queue.destination { return true }
-        let (now, retryMax) = (forwarder.runtime.now, forwarder.shared.limits.forwarding.retryMax)
+        let (now, retryMax) = (forwarder.runtime.now, forwarder.localNode.limits.forwarding.retryMax)
         let since = queue.failingSince ?? now
         queue.failingSince = since
         return now - since >= min(retryMax, (queue.retries.first ?? queue.unsent.first)?.request.patience ?? retryMax)

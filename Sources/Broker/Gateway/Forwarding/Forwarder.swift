@@ -6,7 +6,10 @@ import Replication
 /// Forwards the requests of single-address listeners that need a leader or a coordinator. Confined to its core.
 final class Forwarder {
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let forwardingPeers: ForwardingPeers
+    let pauses: PauseWatch
     let cluster: ClusterState
     let links: ForwardingLinks
     private let workers: RequestWorkers
@@ -14,10 +17,15 @@ final class Forwarder {
     private let decodingLimits: DecodingLimits
 
     init(
-        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, forwardingPeers: ForwardingPeers, pauses: PauseWatch,
+        cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
         router: Router, decodingLimits: DecodingLimits
     ) {
-        (self.runtime, self.shared, self.cluster, self.links) = (runtime, shared, cluster, links)
+        (self.runtime, self.cluster, self.links) = (runtime, cluster, links)
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.forwardingPeers = forwardingPeers
+        self.pauses = pauses
         (self.workers, self.router, self.decodingLimits) = (workers, router, decodingLimits)
     }
 
@@ -25,9 +33,9 @@ final class Forwarder {
     func server(of destination: Destination) -> NodeID? {
         switch destination {
         case .partition(let partition):
-            (shared.leaders.leader(of: partition.group) ?? shared.leaders.readOnlyReplica(of: partition, cluster.presence))?.node
-        case .shard(let shard): shared.leaders.leader(of: shard)?.node
-        case .node(let node): shared.nodes.isLost(node) ? nil : node
+            (liveCluster.leader(of: partition.group) ?? liveCluster.readOnlyReplica(of: partition, cluster.presence))?.node
+        case .shard(let shard): liveCluster.leader(of: shard)?.node
+        case .node(let node): liveCluster.isLost(node) ? nil : node
         }
     }
 
@@ -45,17 +53,18 @@ final class Forwarder {
         }
         guard let rule = router.forwarding(of: request.apiKey), let forward = rule.forward else { return false }
         if rule.carriesMembers { session.carriesMembers = true }
-        let partitions = PartitionPlans(request: request, metadata: cluster.metadata, shared: shared)
+        let partitions = PartitionPlans(request: request, metadata: cluster.metadata, localNode: localNode)
         let coordinators = CoordinatorPlans(request: request, metadata: cluster.metadata, workers: workers)
-        return forward(ForwardingPlanner(forwarder: self, request: request, session: session, partitions: partitions, coordinators: coordinators))
+        return forward(
+            ForwardingPlanner(forwarder: self, request: request, session: session, partitions: partitions, coordinators: coordinators))
     }
 
     /// This node, and the others that a direct listener would list. If one of them is unreachable, the client gets an error instead of a
     /// list that may be incomplete. A node whose process has ended leads nothing.
     var servingNodes: [NodeID] {
         let (presence, unlisted) = (cluster.presence, cluster.unlistedNodes)
-        let others = cluster.metadata.nodes.keys.filter { $0 != shared.node && !unlisted.contains($0) && !presence.gone.contains($0) }
-        return (others + [shared.node]).sorted()
+        let others = cluster.metadata.nodes.keys.filter { $0 != localNode.id && !unlisted.contains($0) && !presence.gone.contains($0) }
+        return (others + [localNode.id]).sorted()
     }
 
     func start<Message, Outcome>(
@@ -69,7 +78,7 @@ final class Forwarder {
             return true
         }
         // The handler rejects a request with too many names, and responds to an empty one.
-        guard let plan = makePlan(message), !plan.parts.isEmpty, plan.parts.count <= shared.limits.connections.requestWorkMax else {
+        guard let plan = makePlan(message), !plan.parts.isEmpty, plan.parts.count <= localNode.limits.connections.requestWorkMax else {
             return false
         }
         session.queues.add(ForwardedRequest(request, plan, in: session), parts: plan.parts)

@@ -34,8 +34,8 @@ final class ForwardingSession {
 
     /// Whether the node has been paused since the client connected.
     var wasPaused: Bool {
-        forwarder.shared.mutant != .forwardedAfterPause
-            && forwarder.shared.pauses.wasPaused(since: connection.establishedAt, at: forwarder.runtime.environment.clock.now)
+        forwarder.localNode.mutant != .forwardedAfterPause
+            && forwarder.pauses.wasPaused(since: connection.establishedAt, at: forwarder.runtime.environment.clock.now)
     }
 
     // MARK: - Channels
@@ -76,7 +76,7 @@ final class ForwardingSession {
         guard lacksLeader else { return fetchesFailingSince = nil }
         let since = fetchesFailingSince ?? forwarder.runtime.now
         fetchesFailingSince = since
-        if forwarder.runtime.now - since >= forwarder.shared.limits.forwarding.retryMax { leaveIfStranded() }
+        if forwarder.runtime.now - since >= forwarder.localNode.limits.forwarding.retryMax { leaveIfStranded() }
     }
 
     /// Closes the connection after its last response if a node that this one cannot reach may lead. Metadata cannot send the client to
@@ -84,7 +84,7 @@ final class ForwardingSession {
     private func leaveIfStranded() {
         let presence = forwarder.cluster.presence
         let isApart = forwarder.cluster.metadata.nodes.keys.contains { !presence.isHere($0) && !presence.gone.contains($0) }
-        guard isApart || !forwarder.shared.forwardingPeers.stalled.isEmpty else { return }
+        guard isApart || !forwarder.forwardingPeers.stalled.isEmpty else { return }
         connection.finish(.server("this node finds no leader for the client's requests, and cannot reach all other nodes"))
     }
 

@@ -42,7 +42,7 @@ final class LeaderReads {
 
     /// Whether the latest read has used a follower on this node, which may not know the end of the log.
     var usesFollower: Bool {
-        records.contains { !isRemote($0.key) && forwarder.shared.leaders.leader(of: $0.value.group)?.node != forwarder.shared.node }
+        records.contains { !isRemote($0.key) && forwarder.liveCluster.leader(of: $0.value.group)?.node != forwarder.localNode.id }
     }
 
     /// The partitions that no leader has served. A fetch waits for their elections as it waits for records.
@@ -50,18 +50,18 @@ final class LeaderReads {
 
     /// Call before each read. Picks the partitions that have no replica on this node, or one that is not in sync.
     func locate(_ partitions: FetchedPartitions) {
-        let (shared, metadata) = (forwarder.shared, forwarder.cluster.metadata)
-        let sync = shared.sync.view
+        let (localNode, liveCluster, metadata) = (forwarder.localNode, forwarder.liveCluster, forwarder.cluster.metadata)
+        let sync = liveCluster.sync
         (records, sources, withRecords) = ([:], [:], [])
         session.knownEnds.makeRoom(for: partitions.targets.count)
         for (index, target) in partitions.targets.enumerated() where partitions.readableGroup(at: index) != nil {
             let topic = request.version >= 13 ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
             guard let record = topic?.partitions.dropFirst(Int(target.key.partition)).first else { continue }
             records[index] = record
-            let leader = shared.leaders.leader(of: record.group)?.node
-            guard leader != shared.node else { continue }
-            let lags = leader.map { sync.lacking(record.group, ledBy: $0).contains(shared.node) } ?? false
-            if lags || !record.replicas.contains(shared.node) || polled[index] != nil { sources[index] = .some(nil) }
+            let leader = liveCluster.leader(of: record.group)?.node
+            guard leader != localNode.id else { continue }
+            let lags = leader.map { sync.lacking(record.group, ledBy: $0).contains(localNode.id) } ?? false
+            if lags || !record.replicas.contains(localNode.id) || polled[index] != nil { sources[index] = .some(nil) }
         }
     }
 
@@ -84,10 +84,10 @@ final class LeaderReads {
             }
             if let (node, data) = polled[index] {
                 results.append((index, accept(data, at: index, from: node, partitions)))
-            } else if let node = forwarder.server(of: .partition(record)), node != forwarder.shared.node {
+            } else if let node = forwarder.server(of: .partition(record)), node != forwarder.localNode.id {
                 asked[node, default: []].append((index, partitions.offsets[index]))
             } else if isRemote(index) || local.errorCode == .notLeaderOrFollower || local.errorCode == .offsetNotAvailable {
-                results.append((index, accept(nil, at: index, from: forwarder.shared.node, partitions)))
+                results.append((index, accept(nil, at: index, from: forwarder.localNode.id, partitions)))
             }
         }
         polled = [:]
@@ -163,7 +163,7 @@ final class LeaderReads {
     /// their errors, because its client would take an empty response for the end of the log.
     func hideElections(in partitions: inout FetchedPartitions) {
         guard message.maxWaitMs > 0 else { return }
-        let (now, timeMax) = (forwarder.runtime.now, forwarder.shared.limits.forwarding.retryMax)
+        let (now, timeMax) = (forwarder.runtime.now, forwarder.localNode.limits.forwarding.retryMax)
         for index in leaderless {
             guard let group = records[index]?.group,
                 let data = session.knownEnds.standIn(for: partitions.data[index], of: group, at: now, timeMax: timeMax)
@@ -184,7 +184,7 @@ final class LeaderReads {
         var fetch = FetchRequest()
         (fetch.maxWaitMs, fetch.minBytes, fetch.isolationLevel) = (waitMilliseconds, Int32(bytes.lowerBound), message.isolationLevel)
         fetch.maxBytes = Int32(
-            clamping: min(bytes.upperBound, spares ? Self.sparingBytesMax : forwarder.shared.limits.forwarding.fetchBytesMax))
+            clamping: min(bytes.upperBound, spares ? Self.sparingBytesMax : forwarder.localNode.limits.forwarding.fetchBytesMax))
         for (index, offset) in places {
             let target = partitions.targets[index]
             if fetch.topics.last.map({ $0.topic == target.key.topic && $0.topicId == target.key.topicID }) != true {

@@ -11,12 +11,12 @@ import NIOCore
 struct PartitionPlans {
     let request: Request
     let metadata: MetadataImage
-    let shared: GatewayShared
+    let localNode: LocalNode
 
     /// This node serves a partition that it does not know, and so reports the right error for it.
     private func destination(_ key: FetchTarget.Key) -> Destination {
         let topic = key.topicID.isZero ? metadata.topics[key.topic] : metadata.topic(id: key.topicID)
-        guard let topic, topic.partitions.indices.contains(Int(key.partition)) else { return .node(shared.node) }
+        guard let topic, topic.partitions.indices.contains(Int(key.partition)) else { return .node(localNode.id) }
         return .partition(topic.partitions[Int(key.partition)])
     }
 
@@ -41,7 +41,7 @@ struct PartitionPlans {
             failure: { index, code in .with { ($0.index, $0.errorCode, $0.baseOffset) = (index, code, -1) } },
             place: { key, data in
                 let isIdempotent = data.records?.buffer.map(Self.isIdempotent) ?? false
-                return (destination(key), isIdempotent ? .always : shared.mutant == .forwardedBatchRepeated ? .inOrder : .ifRejected)
+                return (destination(key), isIdempotent ? .always : localNode.mutant == .forwardedBatchRepeated ? .inOrder : .ifRejected)
             })
         // librdkafka takes NOT_LEADER_OR_FOLLOWER for proof that the batch was not written, and resends it even with retries=0.
         plan.codeInDoubt = .requestTimedOut

@@ -1,49 +1,144 @@
+package import ClusterHealth
+package import ClusterMetadata
 package import Environment
-package import GroupCoordinator
+package import KafkaMessages
+import Replication
 import Synchronization
+import TieredStorage
 
-/// What the parts of a node have noticed about its health. Any thread.
+/// The inputs of the health verdict that this node has without querying others. DescribeCluster returns the same to commands. Any thread.
 package final class NodeHealth: Sendable {
-    /// What one core finds in the Raft groups that it drives.
-    package struct CoreFindings: Sendable {
-        /// Partitions, by name, whose reassignment makes no progress here.
-        package var stalledMoves: [String]
-        /// Coordinator shards led here that reject new consumer groups.
-        package var fullShards: Int
-        package var stalledRebalances: [StalledRebalance]
-        package var groupsWithCostlyExpressions: [String]
-
-        package init(
-            stalledMoves: [String], fullShards: Int, stalledRebalances: [StalledRebalance] = [], groupsWithCostlyExpressions: [String] = []
-        ) {
-            self.groupsWithCostlyExpressions = groupsWithCostlyExpressions
-            self.stalledRebalances = stalledRebalances
-            self.stalledMoves = stalledMoves
-            self.fullShards = fullShards
-        }
-    }
-
-    /// How long a reassignment may go without progress before it counts as stuck.
-    package static let moveStallMax: Duration = .seconds(120)
-
-    /// A core that has noted no findings for so long is blocked.
-    package static let coreSilenceMax: Duration = .seconds(30)
+    /// The most partitions that are listed as failing compaction.
+    private static let compactionFailuresMax = 100
 
     /// The version of the program.
     package let release: String
-    let problems: NodeProblems
-    private let byCore = Mutex<[Int: (findings: CoreFindings, at: Instant)]>([:])
+    package let cores: CoreHealth
+    package let memory: RecordMemory
+    package let certificates = NodeCertificates()
+    package let compaction = CompactionTroubles()
 
-    package init(release: String = "", problems: NodeProblems = NodeProblems()) {
-        self.release = release
-        self.problems = problems
+    private let localNode: LocalNode
+    private let metadata: MetadataCell
+    private let liveCluster: LiveCluster
+    private let archive: ArchiveStanding
+    private let sources: [any ProblemSource]
+    private let metadataHeard = Mutex<Instant?>(nil)
+
+    init(
+        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: ArchiveStanding,
+        sources: [any ProblemSource]
+    ) {
+        (self.release, self.localNode, self.metadata, self.liveCluster, self.archive) = (release, localNode, metadata, liveCluster, archive)
+        memory = RecordMemory(localNode.limits)
+        cores = CoreHealth(limits: localNode.limits.groups)
+        self.sources = sources + [SettingProblems(localNode: localNode, liveCluster: liveCluster), cores]
     }
 
-    /// Replaces the core's previous findings.
-    package func note(_ findings: CoreFindings, ofCore core: Int, at now: Instant) { byCore.withLock { $0[core] = (findings, now) } }
+    private var environment: any NodeEnvironment { localNode.environment }
 
-    func blockedCores(at now: Instant) -> [Int] { byCore.withLock { $0.filter { now - $1.at >= Self.coreSilenceMax }.keys.sorted() } }
+    /// The problems that only this node can detect.
+    package func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeProblem] {
+        let inputs = HealthInputs(now: environment.clock.now, image: image, diskRoomBytes: diskRoomBytes)
+        return sources.flatMap { $0.problems(given: inputs) }
+    }
 
-    /// In order of core.
-    var findings: [CoreFindings] { byCore.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value.findings) }
+    /// Records that the metadata group has a leader, and that this node reaches a majority of its voters.
+    package func noteMetadata(heardAt now: Instant) { metadataHeard.withLock { $0 = now } }
+
+    /// How stale this node's ACLs, quotas and settings may be: the time since the last ``noteMetadata(heardAt:)``.
+    package var metadataAge: Duration {
+        // A node that has never called it, such as a single node, counts as current.
+        metadataHeard.withLock(\.self).map { environment.clock.now - $0 } ?? .zero
+    }
+
+    /// The cluster as this node sees it, with its own report. Other nodes' reports are missing.
+    package var facts: HealthFacts {
+        let (node, image) = (localNode.id, metadata.current)
+        let presence = liveCluster.presence
+        var facts = HealthFacts(now: environment.clock.wallTime)
+        facts.nodes = Set(image.nodes.keys).union([node]).sorted().map { id in
+            let state = localNode.mutant == .healthIgnoresNodeState ? .active : HealthFacts.Node.State(image.state(of: id))
+            return id == node ? .init(id, state: state, contact: .responds, report: ownReport(image)) : .init(id, state: state)
+        }
+        let security = SecurityFindings(image)
+        for index in facts.nodes.indices { facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id) }
+        facts.hasController = liveCluster.leader(of: .metadata) != nil
+        facts.metadataVoters = image.shards?.replicas ?? []
+        facts.shardsWithoutLeader = leaderlessShards(image)
+        facts.shardsUnderReplicated = underReplicatedShards
+        facts.partitions.reserveCapacity(image.partitionCount)
+        let sync = liveCluster.sync
+        let excluded = image.nodesServingNoClient
+        for name in image.topicNamesInOrder {
+            let partitions = image.topics[name]?.partitions ?? []
+            for (index, known) in liveCluster.leaders(of: partitions.lazy.map(\.group)).enumerated() {
+                let partition = partitions[index]
+                let leader = (known ?? liveCluster.readOnlyReplica(of: partition, presence))?.node
+                let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
+                facts.partitions.append(
+                    .init(
+                        topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
+                        replicas: partition.replicas,
+                        missing: partition.replicas.filter { !presence.isHere($0) || lagging.contains($0) },
+                        isMoving: image.moves[partition.group] != nil))
+            }
+        }
+        return facts
+    }
+
+    private func ownReport(_ image: MetadataImage) -> NodeReport {
+        let diskRoom = diskRoomBytes
+        var report = NodeReport(peers: liveCluster.living)
+        report.metadataAge = metadataAge
+        report.certificates = certificates.ends.sorted { $0.key < $1.key }.map { .init(file: $0.key, end: $0.value) }
+        report.compactionFailures = compactionFailures(image).map { ("\($0.topic)-\($0.partition)", $0.cause) }
+        let archives = archive.topics
+        if !archives.isEmpty {
+            report.archive = .init(
+                waitingBytes: archives.reduce(0) { $0 + $1.waitingBytes }, diskRoomBytes: diskRoom,
+                failure: archives.compactMap(\.trouble).first)
+        }
+        report.problems = localProblems(image, diskRoomBytes: diskRoom)
+        return report
+    }
+
+    package func leaderlessShards(_ image: MetadataImage) -> Int {
+        liveCluster.leaders(of: image.coordinators.flatMap(\.groups)).count { $0 == nil }
+    }
+
+    /// The number of under-replicated coordinator shards, including the metadata group.
+    package var underReplicatedShards: Int { liveCluster.sync.count({ !$0.isPartition }, ledBy: { liveCluster.leader(of: $0)?.node }) }
+
+    package func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
+        let causes = Dictionary(uniqueKeysWithValues: compaction.all.prefix(Self.compactionFailuresMax).map { ($0.partition, $0.trouble) })
+        guard !causes.isEmpty else { return [] }
+        return image.topicNamesInOrder.flatMap { name in
+            (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
+                causes[partition.group].map { cause in .with { ($0.topic, $0.partition, $0.cause) = (name, Int32(index), cause) } }
+            }
+        }
+    }
+
+    /// Bytes that the disk accepts before records are rejected; nil if the free space cannot be read.
+    ///
+    /// Like the journal, this queries the file system on the caller's thread. A worker thread might be blocked by the disk in question.
+    package var diskRoomBytes: Int64? {
+        do throws(DiskError) {
+            return max(0, try environment.disk.freeBytes() - localNode.limits.journal.freeBytesReserve)
+        } catch {
+            environment.log(.warning, "cannot read the free space of the disk: \(error)")
+            return nil
+        }
+    }
+}
+
+extension HealthFacts.Node.State {
+    fileprivate init(_ state: NodeState) {
+        switch state {
+        case .active: self = .active
+        case .drained: self = .drained
+        case .leaving: self = .leaving
+        }
+    }
 }

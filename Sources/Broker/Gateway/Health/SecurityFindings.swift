@@ -1,4 +1,4 @@
-package import ClusterHealth
+import ClusterHealth
 package import ClusterMetadata
 package import Environment
 import KafkaProtocol
@@ -14,12 +14,12 @@ package struct SecurityFindings {
     }
 
     /// The problems of one node. Their texts do not name the node.
-    package func problems(of node: NodeID) -> [NodeReport.Problem] {
+    package func problems(of node: NodeID) -> [NodeProblem] {
         guard let settings = image.security.nodes[node] else { return [] }
         if let shortfall = image.shortfall(of: settings) {
             return [.init(.servesNoClient, "it serves no client: \(shortfall.text)", remedy: shortfall.remedy)]
         }
-        var problems: [NodeReport.Problem] = []
+        var problems: [NodeProblem] = []
         let missing = image.missingListeners(of: node).map { "\($0) (\(image.security.listeners[$0] ?? []))" }
         if !missing.isEmpty {
             problems.append(
@@ -46,7 +46,7 @@ package struct SecurityFindings {
 
     /// The warning for `super.users=User:ANONYMOUS` together with a listener that admits everybody; nil if the node has no such listener.
     /// - Parameter image: decides whether the setting takes effect; nil before the node has the metadata.
-    package static func anonymousSuperUser(_ settings: NodeSecurity, in image: MetadataImage?) -> NodeReport.Problem? {
+    package static func anonymousSuperUser(_ settings: NodeSecurity, in image: MetadataImage?) -> NodeProblem? {
         let open = settings.openListeners.map(\.name).joined(separator: ", ")
         guard !open.isEmpty, settings.exemptions?.superUsers.contains(NodeSecurity.anonymous) == true else { return nil }
         let danger = "anybody who can connect to listener \(open) may do everything without authentication"

@@ -8,18 +8,20 @@ import NIOCore
 /// Runs the SASL authentication of connections, and rejects the requests that arrive before it. Confined to its core.
 final class Authenticator {
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let failedLogins: FailedLogins
     private let cluster: ClusterState
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+    init(runtime: CoreRuntime, localNode: LocalNode, failedLogins: FailedLogins, cluster: ClusterState) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.failedLogins = failedLogins
         self.cluster = cluster
     }
 
     /// Prepares the authentication of a new connection, if its listener uses SASL.
     func connectionOpened(_ connection: Connection) {
-        connection.authentication.login = shared.logins[connection.listener].map { Login($0) }
+        connection.authentication.login = localNode.logins[connection.listener].map { Login($0) }
     }
 
     /// Whether a request may be served. Closes the connection if the request needs an authentication that is missing or has expired.
@@ -46,11 +48,11 @@ final class Authenticator {
     /// Logs a failed authentication, unless its address has caused the same or many others in the last minute.
     /// - Returns: the reason with which to close the connection.
     func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
-        let (line, opensWindow) = shared.failedLogins.note(cause, from: connection.address, at: runtime.now)
+        let (line, opensWindow) = failedLogins.note(cause, from: connection.address, at: runtime.now)
         if let line { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(line)") }
         if opensWindow {
             _ = runtime.setTimer(at: runtime.now + FailedLogins.window) { [unowned self] in
-                for line in shared.failedLogins.endWindow() { runtime.environment.log(.info, line) }
+                for line in failedLogins.endWindow() { runtime.environment.log(.info, line) }
             }
         }
         return .authentication(cause)
@@ -64,7 +66,9 @@ final class Authenticator {
     func authenticate(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
         guard let login = connection.authentication.login else { return done(nil) }
         connection.authentication.login?.beginVerifying()
-        let (now, wallTime, metadata, settings) = (runtime.now, runtime.environment.clock.wallTime, cluster.metadata, shared.staticConfigs)
+        let (now, wallTime, metadata, settings) = (
+            runtime.now, runtime.environment.clock.wallTime, cluster.metadata, localNode.staticConfigs
+        )
         runtime.runOnLane(runtime.environment.loginLane) { _ in
             var login = login
             let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)

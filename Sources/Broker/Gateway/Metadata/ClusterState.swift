@@ -1,41 +1,47 @@
 package import ClusterMetadata
 package import Environment
 package import GroupCoordinator
-import Raft
+import Quotas
 package import Replication
 
 /// What one core knows of the cluster: the newest metadata, its topics' settings, and which nodes clients can reach. Confined to its core.
 package final class ClusterState {
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let metadataCell: MetadataCell
+    private let meter: QuotaMeter
     private var image: MetadataImage
     private var policies = TopicPolicies()
     private var catalog: MetadataCatalog?
     /// Whether `group.coordinator.rebalance.protocols` includes the consumer protocol (KIP-848).
     let enablesConsumerProtocol: Bool
 
-    init(shared: GatewayShared) {
-        self.shared = shared
-        image = shared.metadata.current
-        enablesConsumerProtocol = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: shared.staticConfigs).contains("consumer")
+    init(localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, meter: QuotaMeter) {
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.metadataCell = metadataCell
+        self.meter = meter
+        image = metadataCell.current
+        enablesConsumerProtocol = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: localNode.staticConfigs).contains("consumer")
     }
 
     /// The newest published metadata.
     package var metadata: MetadataImage {
-        if shared.metadata.version != image.version {
-            image = shared.metadata.current
-            shared.quotas.adopt(image.quotas, version: image.quotasVersion, at: shared.environment.clock.now)
+        if metadataCell.version != image.version {
+            image = metadataCell.current
+            meter.adopt(image.quotas, version: image.quotasVersion, at: localNode.environment.clock.now)
         }
         return image
     }
 
     /// The broker settings that are in force on this node.
-    package var settings: BrokerSettings { shared.settings(in: metadata) }
+    package var settings: BrokerSettings { localNode.settings(in: metadata) }
 
     /// The newest published metadata, as consumer groups read it.
     package var groupCatalog: any GroupCatalog {
-        if let catalog, catalog.version == shared.metadata.version { return catalog }
+        if let catalog, catalog.version == metadataCell.version { return catalog }
         let image = metadata
-        let newest = MetadataCatalog(image, shared.settings(in: image), authorization: shared.authorization(in: image))
+        let newest = MetadataCatalog(image, localNode.settings(in: image), authorization: localNode.authorization(in: image))
         catalog = newest
         return newest
     }
@@ -53,14 +59,14 @@ package final class ClusterState {
     }
 
     func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
-        policies.policy(of: topic, in: metadata, node: shared.node, staticConfigs: shared.staticConfigs)
+        policies.policy(of: topic, in: metadata, node: localNode.id, staticConfigs: localNode.staticConfigs)
     }
 
     // MARK: - Nodes
 
     /// A snapshot of which other nodes this node hears from.
-    package var presence: Presence { shared.nodes.presence(seenBy: shared.node) }
-    package var offlineNodes: Set<NodeID> { Set(metadata.nodes.keys).subtracting(presence.living).subtracting([shared.node]) }
+    package var presence: Presence { liveCluster.presence }
+    package var offlineNodes: Set<NodeID> { Set(metadata.nodes.keys).subtracting(presence.living).subtracting([localNode.id]) }
 
     /// Whether this node is in a minority, and nodes that it does not hear from may have elected leaders among these replicas. It cannot
     /// know such leaders. Nodes that have stopped lead nothing, so the last running node is not cut off.
@@ -70,34 +76,34 @@ package final class ClusterState {
     }
 
     /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
-    var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(shared.nodes.absent) }
+    var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }
 
     /// The controller's id for a response; -1 if there is no controller among the listed nodes.
     package func controller(listedFor request: Request) -> Int32 {
-        if shared.isSingleAddress(request.context.listener) { return NodeID.singleAddress.rawValue }
-        guard let node = shared.leaders.leader(of: .metadata)?.node, !unlistedNodes.contains(node) else { return -1 }
+        if localNode.isSingleAddress(request.context.listener) { return NodeID.singleAddress.rawValue }
+        guard let node = liveCluster.leader(of: .metadata)?.node, !unlistedNodes.contains(node) else { return -1 }
         return node.rawValue
     }
 
     /// Whether the client sees all of ``BrokerListing/singleAddressIDs``. Fewer than three nodes survive no failure anyway.
     package func listsSpareBrokers(for request: Request) -> Bool {
-        shared.isSingleAddress(request.context.listener) && metadata.nodes.count >= 3
+        localNode.isSingleAddress(request.context.listener) && metadata.nodes.count >= 3
             && BrokerListing.needsSpareBrokers(request.connection.clientSoftware)
     }
 
     /// Whether a client that wants this broker has reached the right node.
-    func serves(_ broker: NodeID, for request: Request) -> Bool { broker == shared.node || meansWholeCluster([broker], in: request) }
+    func serves(_ broker: NodeID, for request: Request) -> Bool { broker == localNode.id || meansWholeCluster([broker], in: request) }
 
     /// Whether these are all brokers of the request's single-address listener. An assignment to them lets the cluster choose.
     package func meansWholeCluster(_ brokers: [NodeID], in request: Request) -> Bool {
-        shared.isSingleAddress(request.context.listener) && !brokers.isEmpty && Set(brokers).count == brokers.count
+        localNode.isSingleAddress(request.context.listener) && !brokers.isEmpty && Set(brokers).count == brokers.count
             && brokers.allSatisfy { BrokerListing.singleAddressIDs.contains($0) && metadata.nodes[$0] == nil }
     }
 
     /// The broker that leads and coordinates everything on a single-address listener, at this node's advertised address.
     /// Nil on other listeners.
     func singleBroker(for request: Request) -> ListedNode? {
-        guard shared.isSingleAddress(request.context.listener), var record = metadata.nodes[shared.node],
+        guard localNode.isSingleAddress(request.context.listener), var record = metadata.nodes[localNode.id],
             let endpoint = record.endpoint(listener: request.context.listener.rawValue)
         else { return nil }
         (record.id, record.rack) = (.singleAddress, nil)
@@ -116,7 +122,7 @@ package final class ClusterState {
             }
         }
         let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
-        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(shared.nodes.longAbsent)
+        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)
@@ -133,16 +139,6 @@ package struct ListedNode {
     package var endpoint: Endpoint
     /// The node has not been heard from for long, or serves no client.
     package var isAbsent: Bool
-}
-
-extension LeaderTable {
-    /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
-    func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> Leader? {
-        guard let node = presence.readOnlyServer(of: partition.replicas),
-            let term = node == presence.own ? readOnlyTerm(partition.group) : lastTerm(of: partition.group)
-        else { return nil }
-        return Leader(node: node, term: term)
-    }
 }
 
 extension Request {

@@ -8,7 +8,9 @@ import Replication
 /// librdkafka keeps trying the returned node for that long.
 final class LeaderCheck {
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let peerClient: any PeerClient
     private let leaderWaits: LeaderWaits
     private let groups: [RaftGroupID]
     private let deadline: Instant
@@ -25,25 +27,29 @@ final class LeaderCheck {
     ///
     /// - Parameter done: called when every group has a confirmed leader, or at the deadline.
     init(
-        _ groups: [RaftGroupID], until deadline: Instant, runtime: CoreRuntime, shared: GatewayShared, leaderWaits: LeaderWaits,
+        _ groups: [RaftGroupID], until deadline: Instant, runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster,
+        peerClient: any PeerClient, leaderWaits: LeaderWaits,
         done: @escaping () -> Void
     ) {
         (self.groups, self.deadline, self.done) = (groups, deadline, done)
-        (self.runtime, self.shared, self.leaderWaits) = (runtime, shared, leaderWaits)
+        (self.runtime, self.leaderWaits) = (runtime, leaderWaits)
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
     }
 
     func start() { leaderWaits.whenLed(groups, within: max(.zero, deadline - runtime.now)) { [self] in ask() } }
 
     private func ask() {
         var led: [NodeID: [RaftGroupID]] = [:]
-        for (group, leader) in zip(groups, shared.leaders.leaders(of: groups)) {
-            if let leader, leader.node != shared.node { led[leader.node, default: []].append(group) }
+        for (group, leader) in zip(groups, liveCluster.leaders(of: groups)) {
+            if let leader, leader.node != localNode.id { led[leader.node, default: []].append(group) }
         }
         guard !led.isEmpty, runtime.now < deadline else { return done() }
         open = Set(led.keys)
         for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
             cancellations.append(
-                runtime.ask({ shared.peerClient.send(LedGroupsCall(groups: groups), to: node, done: $0) }) { [self] led in
+                runtime.ask({ peerClient.send(LedGroupsCall(groups: groups), to: node, done: $0) }) { [self] led in
                     // A node whose release does not know the call is assumed to lead still.
                     heard(led ?? groups, of: groups, from: node)
                 })

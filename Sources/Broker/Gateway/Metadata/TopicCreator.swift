@@ -4,15 +4,19 @@ package import KafkaProtocol
 
 /// Creates topics, for CreateTopics and for Metadata requests that name unknown ones. Confined to its core.
 package final class TopicCreator {
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let autoCreationLog: LogLimiter<AllLines>
     private let cluster: ClusterState
     private let controllerClient: ControllerClient
     private let leaderWaits: LeaderWaits
     private let quotas: QuotaEnforcer
 
-    init(shared: GatewayShared, cluster: ClusterState, controllerClient: ControllerClient, leaderWaits: LeaderWaits, quotas: QuotaEnforcer)
-    {
-        self.shared = shared
+    init(
+        localNode: LocalNode, autoCreationLog: LogLimiter<AllLines>, cluster: ClusterState, controllerClient: ControllerClient,
+        leaderWaits: LeaderWaits, quotas: QuotaEnforcer
+    ) {
+        self.localNode = localNode
+        self.autoCreationLog = autoCreationLog
         self.cluster = cluster
         self.controllerClient = controllerClient
         self.leaderWaits = leaderWaits
@@ -24,8 +28,8 @@ package final class TopicCreator {
         _ wanted: [TopicCreation], validateOnly: Bool = false,
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
-        let (node, statics, limits) = (shared.node, shared.staticConfigs, shared.limits.metadata)
-        let hasArchive = shared.environment.archive != nil
+        let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
+        let hasArchive = localNode.environment.archive != nil
         let offline = cluster.offlineNodes
         controllerClient.perform(
             { image in
@@ -37,13 +41,13 @@ package final class TopicCreator {
     /// What a new topic gets if it specifies nothing.
     package var topicDefaults: TopicDefaults {
         cluster.metadata.topicDefaults(
-            node: shared.node, staticConfigs: shared.staticConfigs, hasArchive: shared.environment.archive != nil)
+            node: localNode.id, staticConfigs: localNode.staticConfigs, hasArchive: localNode.environment.archive != nil)
     }
 
     /// The id contains the time of creation. Offsets that were committed before that time belong to an earlier topic of the same name.
     package func newTopicID() -> KafkaUUID {
-        var random = shared.environment.random(for: "topic ids")
-        return .timed(shared.environment.clock.wallTime.milliseconds, using: &random)
+        var random = localNode.environment.random(for: "topic ids")
+        return .timed(localNode.environment.clock.wallTime.milliseconds, using: &random)
     }
 
     /// Creates unknown topics that a client has named (`auto.create.topics.enable`). Calls `done` when they have leaders or the wait times
@@ -54,7 +58,7 @@ package final class TopicCreator {
         var wanted = names.map { TopicCreation(name: $0, id: newTopicID()) }
         let charge = MutationCharge(request, quotas: quotas, strictSince: .max)
         let defaults = topicDefaults
-        _ = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: shared.limits.metadata) }
+        _ = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: localNode.limits.metadata) }
         createTopics(wanted) { [weak self, wanted] result in
             guard let self else { return }
             charge.settle(result) { $0.partitions.count }
@@ -62,24 +66,24 @@ package final class TopicCreator {
             var made: [String] = []
             switch result {
             case .failure(let error):
-                shared.autoCreationLog.log(
-                    .warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)", in: shared.environment)
+                autoCreationLog.log(
+                    .warning, "topics \(names.joined(separator: ", ")) could not be created: \(error)", in: localNode.environment)
             case .success(let outcomes):
                 for (topic, outcome) in zip(wanted, outcomes) {
                     switch outcome {
                     case .success: made.append(topic.name)
                     case .failure(let error) where error.kind == .topicExists: made.append(topic.name)
                     case .failure(let error):
-                        shared.autoCreationLog.log(
+                        autoCreationLog.log(
                             .warning, "topic \(topic.name) could not be created: \(error.message ?? "\(error.kind)")",
-                            in: shared.environment)
+                            in: localNode.environment)
                         failures[topic.name] = error
                     }
                 }
             }
             let image = cluster.metadata
             let groups = made.flatMap { image.topics[$0]?.partitions.map(\.group) ?? [] }
-            leaderWaits.whenLed(groups, within: shared.limits.metadata.leaderWaitMax) { done(failures) }
+            leaderWaits.whenLed(groups, within: localNode.limits.metadata.leaderWaitMax) { done(failures) }
         }
     }
 

@@ -9,17 +9,16 @@ package import Quotas
 /// Such a client gets its response at once, with a throttle time. Its connection is not read during that time (KIP-219).
 package final class QuotaEnforcer {
     let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    let meter: QuotaMeter
     private let cluster: ClusterState
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState) {
+    init(runtime: CoreRuntime, localNode: LocalNode, meter: QuotaMeter, cluster: ClusterState) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.meter = meter
         self.cluster = cluster
     }
-
-    /// The usage of all clients on this node.
-    var meter: QuotaMeter { shared.quotas }
 
     /// Charges the costs that are known when a request arrives.
     func chargeArrival(of request: Request) {
@@ -44,7 +43,7 @@ package final class QuotaEnforcer {
     /// The most record bytes for one fetch: one second of the client's quota. More would cause a long throttle time after each fetch.
     func fetchBytesMax(for request: Request) -> Int {
         let limit = request.context.quotas?[.fetchedBytes]
-        return min(shared.limits.fetchBytesMax, limit.map { Int(min($0.amount(in: 1), Double(Int32.max))) } ?? .max)
+        return min(localNode.limits.fetchBytesMax, limit.map { Int(min($0.amount(in: 1), Double(Int32.max))) } ?? .max)
     }
 
     /// Charges the records of a fetch response.
@@ -98,7 +97,7 @@ package final class QuotaEnforcer {
         let (metadata, connection) = (cluster.metadata, request.connection)
         guard !metadata.quotas.isEmpty, !connection.isForwarded else { return nil }
         let clientID = request.clientID ?? ""
-        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || shared.mutant == .quotasKept,
+        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || localNode.mutant == .quotasKept,
             known.clientID.hasSameBytes(as: clientID)
         {
             return known.isEmpty ? nil : known

@@ -11,18 +11,20 @@ extension Route {
         // Metadata
         Route {
             MetadataHandler(
-                shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, leaderWaits: $0.leaderWaits,
+                localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl,
+                leaderWaits: $0.leaderWaits,
                 topicCreator: $0.topicCreator, workers: $0.workers)
         },
 
         // Produce
         Route {
             InitProducerIdHandler(
-                shared: $0.shared, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, producerIDs: $0.producerIDs)
+                localNode: $0.shared.localNode, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, producerIDs: $0.producerIDs)
         },
         Route {
             ProduceHandler(
-                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, workers: $0.workers,
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster,
+                accessControl: $0.accessControl, workers: $0.workers,
                 allowances: $0.allowances, partitions: $0.partitions, appendQueues: $0.appendQueues,
                 transactionalAppends: $0.transactionalAppends, starter: $0)
         },
@@ -30,7 +32,8 @@ extension Route {
         // Fetch
         Route {
             FetchHandler(
-                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster,
+                fetchSessions: $0.shared.fetchSessions, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
                 workers: $0.workers, partitions: $0.partitions, fetchWaits: $0.fetchWaits)
         },
 
@@ -46,16 +49,23 @@ extension Route {
         },
         Route {
             ConsumerGroupHeartbeatHandler(
-                runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient,
+                runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient, cluster: $0.cluster,
+                coordinatorClient: $0.coordinatorClient,
                 disconnects: $0.disconnects)
         },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
         Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
-        Route { FindCoordinatorHandler(runtime: $0.runtime, shared: $0.shared, cluster: $0.cluster, leaderWaits: $0.leaderWaits) },
-        Route { HeartbeatHandler(shared: $0.shared, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route {
+            FindCoordinatorHandler(
+                runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
+                cluster: $0.cluster, leaderWaits: $0.leaderWaits)
+        },
+        Route { HeartbeatHandler(localNode: $0.shared.localNode, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
         Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
         Route {
-            LeaveGroupHandler(runtime: $0.runtime, shared: $0.shared, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects)
+            LeaveGroupHandler(
+                runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient,
+                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects)
         },
         Route {
             ListGroupsHandler(

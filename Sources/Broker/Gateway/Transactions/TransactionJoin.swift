@@ -25,15 +25,21 @@ package typealias TransactionNumber = Result<UInt64, ErrorCode>
 /// Adds participants to a transaction, or verifies that they were added, at its coordinator on any node. Confined to its core.
 package final class TransactionJoiner {
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let peerClient: any PeerClient
     private let cluster: ClusterState
     private let leaderWaits: LeaderWaits
     private let coordinatorClient: CoordinatorClient
 
-    init(runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, leaderWaits: LeaderWaits, coordinatorClient: CoordinatorClient)
-    {
+    init(
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, peerClient: any PeerClient, cluster: ClusterState,
+        leaderWaits: LeaderWaits, coordinatorClient: CoordinatorClient
+    ) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
         self.cluster = cluster
         self.leaderWaits = leaderWaits
         self.coordinatorClient = coordinatorClient
@@ -45,7 +51,7 @@ package final class TransactionJoiner {
     /// Sends the join to the coordinator on any node. During an election it is retried for `GroupLimits.electionWaitMax`.
     func enter(_ join: TransactionJoin, until deadline: Instant? = nil, done: @escaping (TransactionNumber) -> Void) {
         guard let shard = cluster.metadata.transactionShards?.group(for: join.name) else { return done(.failure(.coordinatorNotAvailable)) }
-        let deadline = deadline ?? runtime.now + shared.limits.groups.electionWaitMax
+        let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
         leaderWaits.whenLed([shard], within: max(.zero, deadline - runtime.now)) { [unowned self] in
             let answered: (TransactionNumber?) -> Void = { [unowned self] answer in
                 if let answer { return done(answer) }
@@ -54,12 +60,12 @@ package final class TransactionJoiner {
                     self?.enter(join, until: deadline, done: done)
                 }
             }
-            guard let leader = shared.leaders.leader(of: shard)?.node else { return answered(nil) }
-            guard leader != shared.node else { return enterLocally(join, done: answered) }
+            guard let leader = liveCluster.leader(of: shard)?.node else { return answered(nil) }
+            guard leader != localNode.id else { return enterLocally(join, done: answered) }
             let call = JoinTransactionCall(
                 transactionalID: join.name, producer: join.producer, participants: join.participants, adds: join.adds)
             runtime.ask(for: Self.joinTimeout) {
-                shared.peerClient.send(call, to: leader, done: $0)
+                peerClient.send(call, to: leader, done: $0)
             } done: {
                 answered(($0 ?? nil) ?? nil)
             }

@@ -8,17 +8,17 @@ import TransactionCoordinator
 /// Serves the transaction coordinators' calls to the partitions and group coordinators of this node. Confined to its core.
 package final class TransactionParticipants: CorePart {
     let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
     private let engine: any StorageEngine
     private let groupShards: OwnedShards<ConsumerGroups>
     private let transactionalAppends: TransactionalAppends
 
     init(
-        runtime: CoreRuntime, shared: GatewayShared, engine: any StorageEngine, groupShards: OwnedShards<ConsumerGroups>,
+        runtime: CoreRuntime, localNode: LocalNode, engine: any StorageEngine, groupShards: OwnedShards<ConsumerGroups>,
         transactionalAppends: TransactionalAppends
     ) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
         self.engine = engine
         self.groupShards = groupShards
         self.transactionalAppends = transactionalAppends
@@ -30,7 +30,7 @@ package final class TransactionParticipants: CorePart {
     /// - Parameter done: whether it is written.
     package func endTransaction(_ end: TransactionEnd, in participant: RaftGroupID, done: @escaping (Bool) -> Void) {
         on(
-            shared.owner(of: participant),
+            localNode.owner(of: participant),
             { owner, done in
                 guard !participant.isPartition else {
                     owner.engine.endTransaction(end, in: participant) { if case .success = $0 { done(true) } else { done(false) } }
@@ -49,7 +49,7 @@ package final class TransactionParticipants: CorePart {
     /// - Parameter done: gets nil if this node does not know.
     package func hasOpenTransaction(of producer: Int64, in participant: RaftGroupID, done: @escaping (Bool?) -> Void) {
         on(
-            shared.owner(of: participant),
+            localNode.owner(of: participant),
             { owner, done in
                 guard !participant.isPartition else { return owner.engine.hasOpenTransaction(of: producer, in: participant, done: done) }
                 guard let shard = owner.groupShards[participant] else { return done(nil) }

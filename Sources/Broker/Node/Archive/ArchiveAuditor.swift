@@ -26,7 +26,7 @@ final class ArchiveAuditor: CoreService {
 
     init(_ context: CoreContext, features: PartitionFeatures) { (self.context, self.features) = (context, features) }
 
-    private var auditInterval: Duration { context.node.configuration.limits.archive.auditInterval }
+    private var auditInterval: Duration { context.limits.archive.auditInterval }
 
     func turn(at now: Instant) -> Instant? {
         guard features.usesArchive || reported != nil, let store = context.node.gateway.archive.store else { return nil }
@@ -90,6 +90,6 @@ final class ArchiveAuditor: CoreService {
         reported = text
         if let text { context.environment.log(.error, text) }
         let remedy = "run `martlet archive verify`, and put the objects back or delete the records up to the end of the gap"
-        context.node.problems.set("archive objects \(context.index)", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
+        context.problems.set("archive objects \(context.index)", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
     }
 }

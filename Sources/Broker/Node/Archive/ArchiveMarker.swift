@@ -77,7 +77,7 @@ final class ArchiveMarker: CoreService {
 
     private func changes(writes: Int) -> Changes {
         guard writes != committed.writes || committed.living != nil else { return committed }
-        return Changes(writes: writes, living: context.node.gateway.nodes.presence(seenBy: context.nodeID).living)
+        return Changes(writes: writes, living: context.node.nodes.presence(seenBy: context.nodeID).living)
     }
 
     // MARK: - Deciding
@@ -97,7 +97,7 @@ final class ArchiveMarker: CoreService {
             return controller.isLeading ? .takeOver(mark) : nil
         }
         let setting = BrokerConfigs.archiveTakeoverEpoch
-        if controller.isLeading, let asked = context.node.configuration.brokerSettings(in: controller.image)[setting],
+        if controller.isLeading, let asked = context.configuration.brokerSettings(in: controller.image)[setting],
             asked == scope.ownerEpoch
         {
             let removal = MetadataCommand.setBrokerConfigs(

@@ -98,7 +98,7 @@ final class ArchiveOwnerWatch: CoreService {
         guard neededSince != nil else { return ArchiveFlushes.Progress() }
         guard !check.isRunning else { return ArchiveFlushes.Progress(waiting: 1) }
         let shared = context.node.gateway
-        let hasLeaders = shared.leaders.leader(of: .metadata) != nil && shared.leaderlessShards(image) == 0
+        let hasLeaders = shared.leaders.leader(of: .metadata) != nil && shared.health.leaderlessShards(image) == 0
         return ArchiveFlushes.Progress(failing: check.failure == nil && shared.archive.obstacle == nil && hasLeaders ? 0 : 1)
     }
 
@@ -106,7 +106,7 @@ final class ArchiveOwnerWatch: CoreService {
         hasMetadataChanged = false
         var expected = OwnedArchive.Expectation()
         (expected.clusterID, expected.mark) = ("\(image.clusterID)", ArchiveMark(in: image))
-        expected.archiveID = context.node.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
+        expected.archiveID = context.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
         expected.usesManifest = image.featureLevel >= FeatureLevel.archiveManifest
         if expected.usesManifest != store.expected.usesManifest { neededSince = nil }
         store.expect(expected)
@@ -157,7 +157,7 @@ final class ArchiveOwnerWatch: CoreService {
             context.environment.log(.info, "this cluster owns the archive, and writes to it again")
         }
         problem = current
-        context.node.problems.set(Self.problemKey, current)
+        context.problems.set(Self.problemKey, current)
     }
 
     private func problem(with standing: OwnedArchive.Standing) -> NodeProblem? {

@@ -30,14 +30,14 @@ final class ArchiveUploader: CoreService {
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
         guard features.usesArchive || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
-        if !queue.isEmpty, running.jobs < context.node.configuration.limits.archive.uploadsMax { startJobs(at: now) }
+        if !queue.isEmpty, running.jobs < context.limits.archive.uploadsMax { startJobs(at: now) }
         return nextRound
     }
 
     /// nil while the node must leave the store alone.
     private var access: ArchiveAccess? {
         // After a restart, the feature level may be older than the cluster's, and the node would not check who owns the archive.
-        guard context.node.hasCaughtUp || context.replication.featureLevel >= FeatureLevel.archiveManifest else { return nil }
+        guard context.hasCaughtUp || context.replication.featureLevel >= FeatureLevel.archiveManifest else { return nil }
         return context.node.gateway.archive.access
     }
 
@@ -66,7 +66,7 @@ final class ArchiveUploader: CoreService {
 
     private func startJobs(at now: Instant) {
         guard let access else { return }
-        let limits = context.node.configuration.limits
+        let limits = context.limits
         let bytesMax = Int64(limits.memory.bytesMax / 2 / context.environment.cores.coreCount)
         while running.jobs < limits.archive.uploadsMax, let group = queue.popFirst() {
             guard let archiver = context.engine.partition(group)?.archiver, let job = archiver.nextJob(at: now, access) else { continue }

@@ -84,7 +84,7 @@ final class ClusterArchiver: CoreService {
             flushing = (serial, image.version)
             leadership?.pausedUntil = now
         }
-        let archiveID = context.node.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
+        let archiveID = context.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
         if !isBusy, leadership?.archiveID != archiveID {
             leadership?.archiveID = archiveID
             leadership?.written = nil
@@ -115,7 +115,7 @@ final class ClusterArchiver: CoreService {
     }
 
     private func startJob(_ image: MetadataImage, _ leadership: Leadership) {
-        let broker = context.node.configuration.brokerSettings(in: image)
+        let broker = context.configuration.brokerSettings(in: image)
         if case .owned(let epoch) = store.standing {
             let isCurrent = leadership.written?.version == image.version && leadership.written?.ownerEpoch == epoch
             if !isCurrent || !deletions.isEmpty || !leadership.sweeper.swept.isEmpty { write(image, broker, epoch, leadership) }

@@ -57,7 +57,7 @@ final class DeletedTopicSweeper {
         }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
         let (store, epoch, topic, partitions) = (store, ownerEpoch, next.topic, next.isSweptOnce ? 0 : next.topic.partitions)
-        let keep = context.node.configuration.limits.archive.keepInherited
+        let keep = context.limits.archive.keepInherited
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Sweep in
             do {
@@ -97,7 +97,7 @@ final class DeletedTopicSweeper {
             pending[index] = Pending(topic: topic, due: now + left)
         case .done where pending[index].isSweptOnce: swept.insert(pending.remove(at: index).topic.id)
         case .done:
-            pending[index] = Pending(topic: topic, due: now + context.node.configuration.limits.archive.secondSweepDelay, isSweptOnce: true)
+            pending[index] = Pending(topic: topic, due: now + context.limits.archive.secondSweepDelay, isSweptOnce: true)
         }
         if pending.allSatisfy({ $0.pause.failures == 0 }) { context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey) }
         turn(at: now)

@@ -73,7 +73,7 @@ final class OffsetExporter: CoreService {
 
     init(_ context: CoreContext, store: OwnedArchive) {
         (self.context, archive) = (context, store)
-        nextAudit = context.environment.clock.now + context.node.configuration.limits.archive.auditInterval
+        nextAudit = context.environment.clock.now + context.limits.archive.auditInterval
         participant = context.node.gateway.archive.flushes.addParticipant()
     }
 
@@ -81,7 +81,7 @@ final class OffsetExporter: CoreService {
 
     private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
 
-    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.node.hasCaughtUp && !archive.standing.isBarred }
+    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.hasCaughtUp && !archive.standing.isBarred }
 
     func turn(at now: Instant) -> Instant? {
         let serial = context.node.gateway.archive.flushes.serial(at: now)
@@ -131,7 +131,7 @@ final class OffsetExporter: CoreService {
     }
 
     private func beginRound(at now: Instant) {
-        let pause = context.node.configuration.limits.archive.delayMax / 10
+        let pause = context.limits.archive.delayMax / 10
         nextRound = now + min(max(pause, Self.interval), Self.roundIntervalMax)
         for shard in context.gateway.coordinators.all where shard.isLeading {
             round += shard.logic.offsets.takeUncopied(atMost: .max, shard.image).map { (shard.group, $0.group) }
@@ -189,7 +189,7 @@ final class OffsetExporter: CoreService {
         let now = context.environment.clock.now
         let isAudit = now >= nextAudit
         let due = shards.filter { $0.value.isIndexOutdated || isAudit && !$0.value.copies.isEmpty }.sorted { $0.key < $1.key }
-        let following = isAudit ? now + context.node.configuration.limits.archive.auditInterval : nextAudit
+        let following = isAudit ? now + context.limits.archive.auditInterval : nextAudit
         guard let ownerEpoch, !due.isEmpty else {
             nextAudit = following
             return succeed()
@@ -231,7 +231,7 @@ final class OffsetExporter: CoreService {
         let text = "the archive lacks \(names.count) offset file\(names.count == 1 ? "" : "s"), beginning with \(names.first ?? "")"
         context.environment.log(.error, text)
         let remedy = "the node writes them again: run `martlet archive flush` to see why that fails, and find out what deleted them"
-        context.node.problems.set(problemKey, NodeProblem(.archiveIncomplete, text, remedy: remedy))
+        context.problems.set(problemKey, NodeProblem(.archiveIncomplete, text, remedy: remedy))
         isLossReported = true
         beginRound(at: context.environment.clock.now)
     }
@@ -240,7 +240,7 @@ final class OffsetExporter: CoreService {
 
     private func succeed() {
         if pause.failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: nil, of: problemKey) }
-        if isLossReported { context.node.problems.set(problemKey, nil) }
+        if isLossReported { context.problems.set(problemKey, nil) }
         isLossReported = false
         pause.reset()
     }

@@ -19,7 +19,7 @@ final class OwnerHeartbeatWriter: CoreService {
 
     init(_ context: CoreContext, store: OwnedArchive) {
         (self.context, self.store) = (context, store)
-        interval = context.node.configuration.limits.archive.heartbeatInterval
+        interval = context.limits.archive.heartbeatInterval
         // A cluster that was started from a backup needs a moment to find that out, and should write nothing until then.
         due = context.node.hadEarlierLife ? context.environment.clock.now + interval : .origin
     }

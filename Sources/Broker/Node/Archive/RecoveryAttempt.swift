@@ -73,7 +73,7 @@ final class RecoveryAttempt {
 
     private func holdCommits() {
         require(.holdCommits, of: transactionShards, else: "cannot hold commits, or has a commit that does not finish") { attempt, held in
-            let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.node.configuration.mutant == .recoveryPointWithoutHold
+            let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.configuration.mutant == .recoveryPointWithoutHold
             guard isSettled else { return attempt.after(Self.holdPause) { $0.holdCommits() } }
             attempt.captureOffsets()
         }
@@ -142,7 +142,7 @@ final class RecoveryAttempt {
             }
             let left = waiting.filter { !gone.contains($0.group) && reached[$0.group] ?? -1 < $0.value }
             attempt.isBlocked = left.contains { reached[$0.group] == nil }
-            guard let first = left.first, attempt.context.node.configuration.mutant != .recoveryPointBeforeUpload else {
+            guard let first = left.first, attempt.context.configuration.mutant != .recoveryPointBeforeUpload else {
                 return attempt.publish()
             }
             attempt.status = "\(attempt.name(of: first.group)) has not uploaded its records"
@@ -185,7 +185,7 @@ final class RecoveryAttempt {
 
     private func reported(_ groups: [RecoveryMark]) -> [RecoveryMark] { groups.compactMap { marks[$0.group] } }
 
-    private func currentLeader(of group: RaftGroupID) -> NodeID? { context.node.gateway.leaders.leader(of: group)?.node }
+    private func currentLeader(of group: RaftGroupID) -> NodeID? { context.liveCluster.leader(of: group)?.node }
 
     private func name(of group: RaftGroupID) -> String {
         for topic in topics {
@@ -227,7 +227,7 @@ final class RecoveryAttempt {
     }
 
     private func send<Call: PeerCall>(_ call: Call, to node: NodeID, then: @escaping (RecoveryAttempt, Call.Response?) -> Void) {
-        let client = context.node.peerClient
+        let client = context.peerClient
         context.gateway.runtime.ask(for: Self.responseMax) {
             client.send(call, to: node, done: $0)
         } done: { [weak self] response in

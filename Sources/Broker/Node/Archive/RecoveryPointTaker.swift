@@ -52,9 +52,9 @@ final class RecoveryPointTaker: CoreService {
         random = context.environment.random(for: "recovery points")
     }
 
-    private var interval: Duration { max(Self.intervalMin, context.node.configuration.limits.archive.delayMax) }
+    private var interval: Duration { max(Self.intervalMin, context.limits.archive.delayMax) }
 
-    private var auditInterval: Duration { context.node.configuration.limits.archive.auditInterval }
+    private var auditInterval: Duration { context.limits.archive.auditInterval }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { hasTopics = nil }
 
@@ -80,7 +80,7 @@ final class RecoveryPointTaker: CoreService {
         }
         guard hasTopics == true else { return (endDuty(), nil) }
         guard isController else {
-            let leader = context.node.gateway.leaders.leader(of: .metadata)?.node
+            let leader = context.liveCluster.leader(of: .metadata)?.node
             return (endDuty(failing: leader == nil || leader == context.nodeID ? 1 : 0), nil)
         }
         // The health verdict already says why a cluster does not own its archive.
@@ -162,7 +162,7 @@ final class RecoveryPointTaker: CoreService {
         loss = text
         if let text { context.environment.log(.error, text) }
         let remedy = "the controller writes it again: run `martlet archive flush` to see why that fails, and find out what deleted it"
-        context.node.problems.set("lost recovery point", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
+        context.problems.set("lost recovery point", text.map { NodeProblem(.archiveIncomplete, $0, remedy: remedy) })
     }
 
     private func endDuty(failing: Int = 0) -> ArchiveFlushes.Progress {
@@ -178,6 +178,6 @@ final class RecoveryPointTaker: CoreService {
         let text = cause.map { "the archive's recovery point is overdue, so a restore would go back further than it should: \($0)" }
         if let text { context.environment.log(.warning, text) }
         let remedy = "check with `martlet archive status` that all partitions have a leader and upload their records"
-        context.node.problems.set("recovery point", text.map { NodeProblem(.recoveryPointStalled, $0, remedy: remedy) })
+        context.problems.set("recovery point", text.map { NodeProblem(.recoveryPointStalled, $0, remedy: remedy) })
     }
 }

@@ -46,11 +46,11 @@ final class RestoreWatch: CoreService {
                 .archiveMisplaced, "it cannot use the archive that is being restored: \($0)",
                 remedy: "correct the node's archive settings or credentials, and run `martlet archive restore` again")
         }
-        context.node.problems.set("restored archive", unusable)
+        context.problems.set("restored archive", unusable)
         let pending = NodeProblem(
             .restoreIncomplete, "a restore from the archive has not finished, so consumers of its topics wait for their offsets",
             remedy: "if it was interrupted, run the same `martlet archive restore` again; to let consumers start without their offsets, "
                 + "run `martlet cluster configure --delete \(BrokerConfigs.archiveRestore.name)`")
-        context.node.problems.set("restore", isPending ? pending : nil)
+        context.problems.set("restore", isPending ? pending : nil)
     }
 }

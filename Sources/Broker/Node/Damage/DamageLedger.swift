@@ -50,7 +50,7 @@ final class DamageLedger: CoreService {
         guard let due = next, due <= now else { return next }
         next = now + Self.interval
         // A replica that is closed has left the node, or has a problem of its own.
-        if context.node.hasCaughtUp { unverified.removeAll { context.engine.partition($0.group) == nil } }
+        if context.hasCaughtUp { unverified.removeAll { context.engine.partition($0.group) == nil } }
         reportUnverified()
         if let entry = unverified.first(where: isVerifiable) { verify(entry) } else { store() }
         return next
@@ -59,13 +59,13 @@ final class DamageLedger: CoreService {
     /// A comparison needs the cluster's feature level, and the records that the journal replays.
     private func isVerifiable(_ entry: Entry) -> Bool {
         guard let partition = context.engine.partition(entry.group) else { return false }
-        return !entry.isDisputed || context.node.hasCaughtUp && partition.highWatermark >= entry.offsets.lowerBound
+        return !entry.isDisputed || context.hasCaughtUp && partition.highWatermark >= entry.offsets.lowerBound
     }
 
     private func reportUnverified() {
         let text = "\(unverified.count) ranges of records were damaged before the restart, and are being checked"
         let problem = NodeProblem(.damagedData, text, remedy: "run `martlet cluster status` again for the result")
-        context.node.problems.set("damage-\(context.index)-unverified", unverified.isEmpty ? nil : problem)
+        context.problems.set("damage-\(context.index)-unverified", unverified.isEmpty ? nil : problem)
     }
 
     private func verify(_ entry: Entry) {

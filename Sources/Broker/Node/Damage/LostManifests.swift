@@ -26,6 +26,7 @@ final class LostManifests {
     }
 
     private let context: CoreContext
+    private let unopened: RecoveredGroups
     private let link: RepairLink
     private var lost: [RaftGroupID: Lost] = [:]
     /// The number of lost manifests found since the node started.
@@ -34,8 +35,9 @@ final class LostManifests {
     /// The maximum number of concurrent manifest requests.
     private static let requestsMax = 4
 
-    init(_ context: CoreContext, link: RepairLink) {
+    init(_ context: CoreContext, unopened: RecoveredGroups, link: RepairLink) {
         self.context = context
+        self.unopened = unopened
         self.link = link
     }
 
@@ -45,7 +47,7 @@ final class LostManifests {
         context.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
         foundCount += 1
         lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
-        context.node.restoreRecovered(group, journaled)
+        unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
 
@@ -71,7 +73,7 @@ final class LostManifests {
 
     /// - Returns: nil if the partition is not in the current metadata.
     private func record(of group: RaftGroupID) -> PartitionRecord? {
-        guard let entry = lost[group], context.node.hasRecovered(group),
+        guard let entry = lost[group], unopened.contains(group),
             let record = context.gateway.metadata.partition(entry.topic, entry.partition), record.group == group
         else { return nil }
         return record
@@ -79,16 +81,16 @@ final class LostManifests {
 
     private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
-        guard let entry = lost[group], context.node.hasRecovered(group) else { return end(group) }
+        guard let entry = lost[group], unopened.contains(group) else { return end(group) }
         let others = record(of: group)?.replicas.filter { $0 != context.nodeID } ?? []
-        let leader = context.gateway.shared.leaders.leader(of: group)?.node
+        let leader = context.liveCluster.leader(of: group)?.node
         let candidates = (leader.map { $0 == context.nodeID ? [] : [$0] } ?? []) + others
         guard !candidates.isEmpty else { return retry(group) }
         lost[group]?.due = nil
         link.send(.manifest(including: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
             [weak self] response in
             guard let self else { return }
-            guard case .manifest(let bytes) = response, context.node.hasRecovered(group) else { return retry(group) }
+            guard case .manifest(let bytes) = response, unopened.contains(group) else { return retry(group) }
             do throws(RecordLogError) {
                 install(try ManifestCopy(bytes), group)
             } catch {
@@ -98,7 +100,7 @@ final class LostManifests {
     }
 
     private func install(_ copy: ManifestCopy, _ group: RaftGroupID) {
-        let (environment, inbox) = (context.environment, context.node.inboxes[context.index])
+        let (environment, inbox) = (context.environment, context.inbox)
         environment.backgroundLane.run {
             let result = Result { () throws(DiskError) in
                 try copy.install(on: environment.disk, directory: PartitionHost.directory(of: group))

@@ -33,7 +33,7 @@ final class Scrubber {
     init(_ context: CoreContext, disputes: ReplicaDisputes, at now: Instant) {
         self.disputes = disputes
         self.context = context
-        limits = context.node.configuration.limits.scrub
+        limits = context.limits.scrub
         due = now + min(Self.firstDelay, limits.interval)
     }
 

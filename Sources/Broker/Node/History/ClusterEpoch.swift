@@ -13,7 +13,7 @@ struct ClusterEpoch {
 
     func isRetired(_ peer: NodeID) -> Bool {
         let retired = node.history.ledger.update { $0.retired }
-        return !retired.isEmpty && node.gateway.peerVoters.withLock { $0[peer] }.map(retired.contains) == true
+        return !retired.isEmpty && node.peerVoters[peer].map(retired.contains) == true
     }
 
     /// Before an unclean election: retires the earlier directories of this node, and of the Raft group's nodes that run with new ones.

@@ -61,7 +61,7 @@ final class HistoryExchange: CoreService {
         if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
         guard ledger.current.isWitnessed else { return }
         let (progress, living) = (progress, node.nodes.living)
-        for peer in node.gateway.peerVoters.withLock({ $0.keys.sorted() }) {
+        for peer in node.peerVoters.all.keys.sorted() {
             let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false
             if !isCurrent || !living.contains(peer) || !node.gate.hasCleared(peer) { report(to: peer) }
         }
@@ -104,7 +104,7 @@ final class HistoryExchange: CoreService {
     }
 
     func receive(_ report: HistoryReport, from peer: NodeID) {
-        guard report.sender == node.gateway.peerVoters.withLock({ $0[peer] }), !ledger.current.retired.contains(report.sender) else {
+        guard report.sender == node.peerVoters[peer], !ledger.current.retired.contains(report.sender) else {
             return
         }
         ledger.update { $0.isWitnessed = true }

@@ -126,7 +126,7 @@ final class HistoryRepair: CoreService {
         return call.groups.filter(context.owns).compactMap { group in
             quarantine.distrust(call.sender, in: group)
             if let open = quarantine.history(of: group) { return open }
-            return context.node.peekRecovered(group).map { journaled in
+            return context.node.recovered.peek(group).map { journaled in
                 ReplicaHistory(
                     group: group, member: context.node.identity.voter, term: journaled.hardState?.term ?? .zero, last: journaled.last,
                     voters: [], outgoing: [], isLeader: false, loss: history.loss(of: group))

@@ -38,7 +38,7 @@ extension Node {
 
     func spread(_ frame: PeerFrame, from peer: NodeID) {
         // Drop Raft messages from the peer's former disk. A follower that took that voter as leader would never time out.
-        let sender = gateway.peerVoters.withLock { $0[peer] }
+        let sender = peerVoters[peer]
         var parts: [PeerFrame] = Array(repeating: PeerFrame(frame.lane), count: replicationInboxes.count)
         for message in frame.messages where sender == nil || message.message.from == sender {
             parts[gateway.owner(of: message.group)].messages.append(message)
@@ -55,7 +55,7 @@ extension Node {
             for note in leaders { gateway.leaders.announce(note.group, LeaderTable.Leader(node: note.leader, term: note.term)) }
         case .request(let number, let bytes): handleRequest(bytes, number: number, from: peer)
         case .answer(let number, let bytes): handleResponse(bytes, number: number)
-        case .forwarded(let packet): gateway.receive(packet, from: peer)
+        case .forwarded(let packet): ForwardingLinks.deliver(packet, from: peer, to: gateway.inboxes)
         }
     }
 
@@ -108,7 +108,7 @@ extension Node {
         environment.log(.warning, "node \(peer) is unresponsive: the Raft groups that it led elect new leaders")
         for inbox in replicationInboxes { inbox.post { $0.peerLost(peer) } }
         peerRequests.failCalls(to: peer)
-        guard gateway.hasSingleAddressListeners else { return }
+        guard gateway.localNode.hasSingleAddressListeners else { return }
         for inbox in gateway.inboxes { inbox.post { $0.forwardingLinks.peerLost(peer) } }
     }
 

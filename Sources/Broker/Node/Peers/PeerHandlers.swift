@@ -218,7 +218,7 @@ struct PeerHandlers: Sendable {
 
     private var home: Inbox<NodeCore> { cores[owner(of: .metadata)] }
 
-    private func owner(of group: RaftGroupID) -> Int { GatewayShared.owner(of: group, cores: cores.count) }
+    private func owner(of group: RaftGroupID) -> Int { LocalNode.owner(of: group, cores: cores.count) }
 
     /// Runs `work` on every core, and passes the results to `done` in order of core.
     private func gather<Core, Value: Sendable>(

@@ -19,14 +19,18 @@ final class ReplicaOpener {
     }
 
     private let context: CoreContext
+    let unopened: RecoveredGroups
     private var postponed: [RaftGroupID: Start] = [:]
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, unopened: RecoveredGroups) {
+        self.context = context
+        self.unopened = unopened
+    }
 
     /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
     func isHere(_ group: RaftGroupID, _ replicas: [NodeID]) -> Bool {
         replicas.contains(context.nodeID)
-            || context.node.hasRecovered(group) && context.node.configuration.mutant != .reassignedReplicaNotOpened
+            || unopened.contains(group) && context.node.configuration.mutant != .reassignedReplicaNotOpened
     }
 
     // MARK: - Postponing
@@ -34,7 +38,7 @@ final class ReplicaOpener {
     /// Postpones a replica if it must not be opened yet.
     /// - Returns: whether it was postponed.
     func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
-        guard context.node.isBehindItself, !context.node.hasRecovered(group) else { return false }
+        guard context.node.isBehindItself, !unopened.contains(group) else { return false }
         postponed[group] = isNewcomer ? .asNewcomer : .asMember
         return true
     }
@@ -61,7 +65,7 @@ final class ReplicaOpener {
         _ group: RaftGroupID, _ machine: any StateMachine, _ mark: SnapshotMark, in directory: String, _ given: RecoveredGroup? = nil,
         isNewcomer: Bool = false, firstTerm: Term = .zero
     ) throws(StartError) -> Replica {
-        let journaled = given ?? context.node.takeRecovered(group)
+        let journaled = given ?? unopened.take(group)
         // A checkpoint may remain from a removed replica. The later entries and the vote of that replica are forgotten all the same.
         let isNewcomer = isNewcomer && journaled.entries.isEmpty && (mark.index == .zero || journaled.isForgotten)
         let (history, hasLostCheckpoint) = (context.node.history, journaled.released.index > mark.index)
@@ -83,7 +87,7 @@ final class ReplicaOpener {
             hardState = HardState(term: last.term, vote: nil)
         }
         // A newcomer must not follow a leader from before its last removal.
-        if isNewcomer, let heard = context.gateway.shared.leaders.lastTerm(of: group), heard > hardState.term {
+        if isNewcomer, let heard = context.liveCluster.lastTerm(of: group), heard > hardState.term {
             hardState = HardState(term: heard, vote: nil)
         }
         var recovered = Recovered(hardState: hardState, mark: mark, entries: entries)

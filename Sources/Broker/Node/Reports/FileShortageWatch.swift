@@ -56,7 +56,7 @@ final class FileShortageWatch {
     private func report(_ current: NodeProblem?) {
         guard current != problem else { return }
         problem = current
-        context.node.problems.set("files", current)
+        context.problems.set("files", current)
         if let current { context.environment.log(.error, "\(current.text): \(current.remedy)") }
     }
 

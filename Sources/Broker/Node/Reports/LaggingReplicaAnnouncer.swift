@@ -5,16 +5,19 @@ import Replication
 /// Reports a core's lagging replicas to the other nodes. It sends a change at once, and repeats the report periodically, because frames can
 /// be lost.
 struct LaggingReplicaAnnouncer {
+    private let sync: SyncTable
     private var lacking: SyncTable.Lacking = [:]
     private var told: [NodeID: Instant] = [:]
 
     private static let repeatInterval: Duration = .seconds(10)
 
+    init(_ sync: SyncTable) { self.sync = sync }
+
     /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
     mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
-        context.node.gateway.sync.note(lacking, from: context.nodeID, core: context.index)
-        for other in listeners(for: lacking, among: context.node.nodes.living, at: now) {
-            context.node.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: context.index))
+        sync.note(lacking, from: context.nodeID, core: context.index)
+        for other in listeners(for: lacking, among: context.liveCluster.living, at: now) {
+            context.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: context.index))
         }
     }
 

@@ -44,7 +44,7 @@ struct MoveWatch {
             case .receiving, nil: break
             }
             progress[move.group] = last
-            if move.isWatched(by: node), now - last.at >= NodeHealth.moveStallMax { stalled.append(move.name) }
+            if move.isWatched(by: node), now - last.at >= CoreHealth.moveStallMax { stalled.append(move.name) }
         }
         return stalled
     }

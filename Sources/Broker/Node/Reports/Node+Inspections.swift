@@ -23,7 +23,7 @@ extension Node {
             guard let coordinator = core.gateway.coordinators[shard], coordinator.isLeading else {
                 return done(.elsewhere(leader == core.context.nodeID ? nil : leader))
             }
-            done(coordinator.logic.inspect(group, at: core.context.node.environment.clock.now).map { .here($0) } ?? .unknown)
+            done(coordinator.logic.inspect(group, at: core.context.environment.clock.now).map { .here($0) } ?? .unknown)
         }
     }
 
@@ -41,7 +41,7 @@ extension Node {
         ask({ core in
             let connections = core.gateway.connections
             return (
-                connections?.report(atMost: share, at: core.context.node.environment.clock.now) ?? [], connections?.connectionCount ?? 0
+                connections?.report(atMost: share, at: core.context.environment.clock.now) ?? [], connections?.connectionCount ?? 0
             )
         }) { (answers: [([ConnectionReport], Int)]) in
             done(Array(answers.flatMap(\.0).prefix(count)), answers.reduce(0) { $0 + $1.1 })

@@ -15,14 +15,14 @@ final class StallReporter: CoreService {
         for stall in ProgressWatch.Stall.allCases {
             let problem = current[stall].map { describe(stall, in: context.names(of: $0)) }
             if let problem, stalls[stall] == nil { context.environment.log(.warning, problem.text) }
-            context.node.problems.set("stall-\(stall)-\(context.index)", problem)
+            context.problems.set("stall-\(stall)-\(context.index)", problem)
         }
         stalls = current
         return nil
     }
 
     private func describe(_ stall: ProgressWatch.Stall, in groups: String) -> NodeProblem {
-        let time = "for more than \(context.node.configuration.limits.raft.writeWaitMax.components.seconds) s"
+        let time = "for more than \(context.limits.raft.writeWaitMax.components.seconds) s"
         let disk = "check the node's log, and the space, inodes and quota of its disk; the node resumes by itself"
         return switch stall {
         case .uncommitted:

@@ -45,7 +45,7 @@ final class StalledTransactionWatch {
     func finishRound() {
         inspectShards()
         let (now, before) = (context.environment.clock.now, waits)
-        let settings = context.node.configuration.brokerSettings(in: context.gateway.metadata)
+        let settings = context.configuration.brokerSettings(in: context.gateway.metadata)
         let longest = Duration.milliseconds(settings[BrokerConfigs.transactionMaxTimeoutMilliseconds])
         waits = [:]
         for (wait, timeout) in found { waits[wait] = before[wait].map { ($0.due, $0.rounds + 1) } ?? (now + (timeout ?? longest), 1) }
@@ -90,6 +90,6 @@ final class StalledTransactionWatch {
         guard current != problem else { return }
         if let current, problem == nil { context.environment.log(.warning, current.text) }
         problem = current
-        context.node.problems.set("transactions-\(context.index)", current)
+        context.problems.set("transactions-\(context.index)", current)
     }
 }

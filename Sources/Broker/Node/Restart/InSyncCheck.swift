@@ -79,7 +79,7 @@ package final class InSyncCheck: Sendable {
         for shards in image.coordinators { for group in shards.groups { placed.append((group, shards.replicas)) } }
         for topic in image.topics.values { for partition in topic.partitions { placed.append((partition.group, partition.replicas)) } }
         placed.removeAll { $0.replicas.count < 2 }
-        let sync = node.gateway.sync.view
+        let sync = node.gateway.liveCluster.sync
         return zip(placed, node.gateway.leaders.leaders(of: placed.map(\.group))).map { place, leader in
             let replicas = image.moves[place.group].map { before in place.replicas.filter { before.contains($0) } } ?? place.replicas
             let lagging = leader.map { sync.lacking(place.group, ledBy: $0.node) } ?? []

@@ -10,6 +10,7 @@ final class ConnectionLimitUpdater: CoreService {
     private static let lookupInterval: Duration = .seconds(30)
 
     private let context: CoreContext
+    private let registry: ConnectionRegistry
     private var limits = ConnectionLimits()
     private var hosts: [String] = []
     /// A name keeps its addresses while its lookups fail.
@@ -17,15 +18,18 @@ final class ConnectionLimitUpdater: CoreService {
     private var pending: Set<String> = []
     private var nextLookup: Instant?
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, registry: ConnectionRegistry) {
+        self.context = context
+        self.registry = registry
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.brokersConfigured { applyLimits(of: image) }
     }
 
     func applyLimits(of image: MetadataImage) {
-        let settings = context.node.configuration.brokerSettings(in: image)
-        var all = context.node.configuration.limits
+        let settings = context.configuration.brokerSettings(in: image)
+        var all = context.limits
         all.adopt(settings)
         limits = all.connections
         let overrides = ConfigKind.list(settings[BrokerConfigs.maxConnectionsPerIPOverrides]).compactMap(ConfigRule.addressCount)
@@ -37,7 +41,7 @@ final class ConnectionLimitUpdater: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         guard let due = nextLookup, now >= due else { return nextLookup }
-        guard let lookUp = context.node.configuration.hostLookup else { return nil }
+        guard let lookUp = context.configuration.hostLookup else { return nil }
         nextLookup = now + Self.lookupInterval
         for host in hosts where pending.insert(host).inserted {
             _ = context.gateway.runtime.ask { done in
@@ -71,6 +75,6 @@ final class ConnectionLimitUpdater: CoreService {
                 resolved.connectionsOfAddressMax[address] = limits.connectionsOfAddressMax[host]
             }
         }
-        context.node.gateway.connections.adopt(resolved)
+        registry.adopt(resolved)
     }
 }

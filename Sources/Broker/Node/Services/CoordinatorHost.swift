@@ -86,7 +86,7 @@ final class CoordinatorHost: CoreService {
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
             exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances, load: heartbeatLoad,
-            memory: .limited(for: "a consumer group", by: gateway.shared, budget: node.coordinatorBudget),
+            memory: .limited(for: "a consumer group", on: node),
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster,
@@ -103,7 +103,7 @@ final class CoordinatorHost: CoreService {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
             settings: settings, producerIDs: CoreProducerIDs(gateway: gateway), mutant: node.configuration.mutant,
-            memory: .limited(for: "a transactional id", by: gateway.shared, budget: node.coordinatorBudget))
+            memory: .limited(for: "a transactional id", on: node))
         logic.recoveryFence.restoredAt = node.restoredAt
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import PeerCalls
 import Replication
 import Storage
 
@@ -42,6 +43,8 @@ struct CoreServiceList {
 }
 
 /// The parts of a core that its services work with. It does not refer to the ``NodeCore`` or to any service, so a service may keep it.
+///
+/// It offers what any service may use. A service that writes state of the whole node should get that state in its initializer.
 struct CoreContext {
     let node: Node
     /// The number of the core.
@@ -52,6 +55,17 @@ struct CoreContext {
 
     var environment: any NodeEnvironment { node.environment }
     var nodeID: NodeID { node.configuration.id }
+    var voter: VoterID { node.identity.voter }
+    var configuration: NodeConfiguration { node.configuration }
+    var limits: Limits { node.configuration.limits }
+    var liveCluster: LiveCluster { node.gateway.liveCluster }
+    /// See ``Node/hasCaughtUp``.
+    var hasCaughtUp: Bool { node.hasCaughtUp }
+    var peerClient: any PeerClient { node.peerClient }
+    /// Each service sets only its own keys.
+    var problems: NodeProblems { node.problems }
+    /// Takes jobs for this core from any thread.
+    var inbox: Inbox<NodeCore> { node.inboxes[index] }
 
     /// Whether this core drives the metadata, and runs the services that a node has only once.
     var isHome: Bool { index == node.home }

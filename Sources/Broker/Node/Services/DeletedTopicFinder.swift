@@ -25,7 +25,7 @@ final class DeletedTopicFinder {
     /// The metadata reports deleted topics. This node may learn of that late, after consumers have committed offsets to their successors.
     func topicsDeleted(_ topics: Set<String>, _ image: MetadataImage) {
         guard let gateway else { return }
-        let now = gateway.shared.environment.clock.wallTime
+        let now = gateway.runtime.environment.clock.wallTime
         let recreated = topics.filter { image.topics[$0] != nil }
         removeOffsets(of: recreated, image.ends(ofDeleted: recreated, at: now), at: now)
         let others = topics.subtracting(recreated)

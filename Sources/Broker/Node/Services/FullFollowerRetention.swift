@@ -17,15 +17,15 @@ final class FullFollowerRetention {
 
     func runRound() {
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
-        let isFull = !context.node.journal.hasSpace(for: Int(context.node.configuration.limits.journal.freeBytesReserve / 4))
+        let isFull = !context.node.journal.hasSpace(for: Int(context.limits.journal.freeBytesReserve / 4))
         defer { wasFull = isFull }
         // A disk that is full only briefly gets the deletions from the log.
         guard isFull, wasFull else { return }
         let groups = Dictionary(grouping: context.replication.groups) { context.engine.partition($0)?.leader }
-        for leader in context.node.nodes.living {
+        for leader in context.liveCluster.living {
             guard let led = groups[leader] else { continue }
             context.gateway.runtime.ask(for: Self.timeout) {
-                context.node.peerClient.send(LogEndsCall(groups: led), to: leader, done: $0)
+                context.peerClient.send(LogEndsCall(groups: led), to: leader, done: $0)
             } done: { [weak self] response in
                 self?.delete(below: (response ?? nil) ?? [])
             }

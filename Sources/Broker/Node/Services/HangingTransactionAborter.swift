@@ -78,10 +78,10 @@ final class HangingTransactionAborter {
             for (place, found) in inOrder { abort(found, in: place, isFenced: !joinable.contains(place)) }
             return
         }
-        guard let leader = context.gateway.shared.leaders.leader(of: shard)?.node else { return }
+        guard let leader = context.liveCluster.leader(of: shard)?.node else { return }
         let call = PendingParticipantsCall(shard: shard, producerIDs: Set(open.keys.map(\.producerID)).sorted())
         context.gateway.runtime.ask(for: Self.timeout) {
-            context.node.peerClient.send(call, to: leader, done: $0)
+            context.peerClient.send(call, to: leader, done: $0)
         } done: { [weak self] response in
             guard let listed = (response ?? nil) ?? nil else { return }
             var unlisted = open

@@ -10,25 +10,29 @@ import Replication
 final class HealthWatch: CoreService {
     private static let interval: Duration = .seconds(1)
     /// It uses turns that happen anyway, unless there is none for so long.
-    private static let idleMax = NodeHealth.coreSilenceMax / 2
+    private static let idleMax = CoreHealth.coreSilenceMax / 2
 
     private let context: CoreContext
+    private let health: CoreHealth
     private var next = Instant.origin
     private var moves = MoveWatch()
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, health: CoreHealth) {
+        self.context = context
+        self.health = health
+    }
 
     func turn(at now: Instant) -> Instant? {
         guard now >= next else { return next + Self.idleMax }
         let (replication, gateway) = (context.replication, context.gateway)
         next = now + Self.interval
-        let groupsMax = gateway.shared.limits.groups.groupsMax
-        let findings = NodeHealth.CoreFindings(
-            stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: gateway.shared.node, at: now),
+        let groupsMax = context.limits.groups.groupsMax
+        let findings = CoreHealth.Findings(
+            stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: context.nodeID, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
             stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) },
             groupsWithCostlyExpressions: gateway.coordinators.all.flatMap { $0.logic.consumer.groupsWithCostlyExpressions })
-        gateway.shared.health.note(findings, ofCore: gateway.runtime.index, at: now)
+        health.note(findings, ofCore: gateway.runtime.index, at: now)
         return next + Self.idleMax
     }
 

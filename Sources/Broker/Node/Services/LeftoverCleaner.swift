@@ -12,10 +12,12 @@ final class LeftoverCleaner: CoreService {
     }
 
     private let context: CoreContext
+    private let unopened: RecoveredGroups
     private var state: State
 
-    init(_ context: CoreContext, at now: Instant) {
+    init(_ context: CoreContext, unopened: RecoveredGroups, at now: Instant) {
         self.context = context
+        self.unopened = unopened
         state = .waiting(until: now + LogRetention.roundInterval)
     }
 
@@ -42,7 +44,7 @@ final class LeftoverCleaner: CoreService {
 
     /// Removes the recovered journal entries and the files of a deleted partition that is not open.
     func discard(_ group: RaftGroupID) {
-        _ = context.node.takeRecovered(group)
+        _ = unopened.take(group)
         context.gateway.shared.leaders.forget(group)
         context.replication.discard(group) { [environment = context.environment] in
             Partition.removeFiles(PartitionHost.directory(of: group), environment)
@@ -60,7 +62,7 @@ final class LeftoverCleaner: CoreService {
                 // An open replica is removed when the metadata change reaches this core.
                 && context.replication.replica(group) == nil
         }
-        let gone = Set((context.node.unclaimedGroups() + groupsOnDisk()).filter(isGone)).sorted()
+        let gone = Set((unopened.ids + groupsOnDisk()).filter(isGone)).sorted()
         guard !gone.isEmpty else { return }
         context.environment.log(.info, "removing the leftover files of \(gone.count) deleted partitions")
         for group in gone { discard(group) }
@@ -69,9 +71,9 @@ final class LeftoverCleaner: CoreService {
     /// Moves away the partitions that the metadata has forgotten in a loss of history. New topics get their Raft group ids.
     func setAsidePartitions(from next: RaftGroupID) {
         let (disk, target) = (context.environment.disk, "forgotten/\(context.environment.clock.wallTime.milliseconds)")
-        for group in Set(context.node.unclaimedGroups() + groupsOnDisk()).sorted()
+        for group in Set(unopened.ids + groupsOnDisk()).sorted()
         where group.isPartition && group >= next && context.owns(group) && context.replication.replica(group) == nil {
-            _ = context.node.takeRecovered(group)
+            _ = unopened.take(group)
             context.replication.discard(group) {}
             let directory = PartitionHost.directory(of: group)
             do throws(DiskError) {

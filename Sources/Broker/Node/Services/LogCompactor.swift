@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import PeerCalls
 import Replication
 import Storage
@@ -13,11 +14,13 @@ final class LogCompactor: CoreService {
     }
 
     private let context: CoreContext
+    private let troubles: CompactionTroubles
     private let features: PartitionFeatures
     private var state: State
 
-    init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
+    init(_ context: CoreContext, troubles: CompactionTroubles, features: PartitionFeatures, at now: Instant) {
         self.context = context
+        self.troubles = troubles
         self.features = features
         state = .waiting(until: now)
     }
@@ -29,7 +32,7 @@ final class LogCompactor: CoreService {
     }
 
     private func compactNext(at now: Instant) {
-        let settings = context.node.configuration.brokerSettings(in: context.gateway.metadata)
+        let settings = context.configuration.brokerSettings(in: context.gateway.metadata)
         let pause = settings[BrokerConfigs.logCleanerBackoff]
         state = .waiting(until: now + pause)
         let compacted = features.usesCompaction ? context.engine.compacted : []
@@ -57,7 +60,7 @@ final class LogCompactor: CoreService {
             // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
             let end = context.environment.clock.now
             state = .waiting(until: compactor.tally.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
-            context.node.gateway.compaction.note(compactor.tally.trouble, of: group)
+            troubles.note(compactor.tally.trouble, of: group)
             context.replication.checkpoint([group], always: true)
             context.wake()
         }
@@ -74,7 +77,7 @@ final class LogCompactor: CoreService {
         }
         for (leader, groups) in progress.sorted(by: { $0.key < $1.key }) {
             let reported = Array(groups.prefix(CompactedOffsetsReport.partitionsMax))
-            context.node.peerClient.notify(leader, of: CompactedOffsetsReport(voter: context.node.identity.voter, partitions: reported))
+            context.peerClient.notify(leader, of: CompactedOffsetsReport(voter: context.voter, partitions: reported))
         }
     }
 }

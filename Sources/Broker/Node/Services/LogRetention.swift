@@ -36,7 +36,7 @@ final class LogRetention: CoreService {
         stalledTransactions = StalledTransactionWatch(context)
         fullFollowers = FullFollowerRetention(context)
         hangingTransactions = HangingTransactionAborter(context, stalls: stalledTransactions)
-        retentionInterval = context.node.configuration.limits.recordLog.retentionInterval
+        retentionInterval = context.limits.recordLog.retentionInterval
         nextRound = now + Self.roundInterval
         nextRetention = now + min(Self.firstRetention, retentionInterval)
     }
@@ -78,7 +78,7 @@ final class LogRetention: CoreService {
         let isPressed = isRound && !context.replication.hasSpaceForRecords
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.node.configuration.limits.journal.freeBytesReserve
-        let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.diskRoomBytes ?? .max < reserve / 2
+        let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.health.diskRoomBytes ?? .max < reserve / 2
         let trustsArchive = context.node.gateway.archive.store?.standing.isBarred != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
@@ -98,6 +98,6 @@ final class LogRetention: CoreService {
     }
 
     private var producerExpiration: Duration {
-        context.node.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.producerIDExpiration]
+        context.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.producerIDExpiration]
     }
 }

@@ -43,18 +43,18 @@ final class MetadataHost: CoreService {
     }
 
     private func isRegistered(in image: MetadataImage) -> Bool {
-        image.nodes[context.nodeID]?.directory == context.node.identity.voter.directory
+        image.nodes[context.nodeID]?.directory == context.voter.directory
     }
 
     /// Passes a change to every core. This core also gets it in its next turn, so that all cores behave alike.
     private func distribute(_ delta: MetadataDelta, _ image: MetadataImage) {
-        if let objection = image.objection(to: context.nodeID, knowing: context.node.configuration.features) {
+        if let objection = image.objection(to: context.nodeID, knowing: context.configuration.features) {
             return context.environment.crash(objection)
         }
         if isRegistered(in: image) { context.node.noteRegistered() }
         var change = delta
         // An old deletion may name a topic that was created again and has committed offsets. Coordinators find deleted topics themselves.
-        if !context.node.hasCaughtUp { change.topicsDeleted = [] }
+        if !context.hasCaughtUp { change.topicsDeleted = [] }
         for inbox in context.node.inboxes {
             inbox.post { [change] core in core.apply(change, image) }
         }

@@ -84,7 +84,7 @@ struct Registration {
 
     init(of node: Node) {
         self.node = node.configuration.id
-        security = node.gateway.security
+        security = node.gateway.localNode.security
         firstUsers = node.awaitsFirstUser ? node.configuration.firstUsers : []
     }
 

@@ -44,7 +44,7 @@ final class PartitionHost: CoreService {
         context.engine.futureEpochs.forward = { [peerClient = context.node.peerClient] epoch, group, leader in
             peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
         }
-        openSegments = OpenSegments(context.node.configuration.limits.recordLog, sharedBy: context.environment.cores.coreCount)
+        openSegments = OpenSegments(context.limits.recordLog, sharedBy: context.environment.cores.coreCount)
     }
 
     static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
@@ -110,9 +110,9 @@ final class PartitionHost: CoreService {
 
     /// Another node must lead a missing partition, so that the only copy is never removed.
     private func mayReopen(_ group: RaftGroupID) -> Bool {
-        guard context.node.hasCaughtUp, !opener.isPostponed(group),
+        guard context.hasCaughtUp, !opener.isPostponed(group),
             !context.replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
-            let leader = context.gateway.shared.leaders.leader(of: group)
+            let leader = context.liveCluster.leader(of: group)
         else { return false }
         return leader.node != context.nodeID
     }
@@ -125,7 +125,7 @@ final class PartitionHost: CoreService {
         switch staleFiles[group] {
         case nil:
             staleFiles[group] = .beingRemoved
-            let inbox = context.node.inboxes[context.index]
+            let inbox = context.inbox
             Partition.removeFiles(Self.directory(of: group), context.environment) {
                 inbox.post { $0.partitions.staleFiles[group] = .removed }
             }
@@ -151,7 +151,7 @@ final class PartitionHost: CoreService {
 
     /// Divides the node's memory for the newest records among this core's partitions.
     private func shareTail() {
-        let limits = context.node.configuration.limits.recordLog
+        let limits = context.limits.recordLog
         let exact = min(limits.tailBytesMax, limits.nodeTailBytesMax / context.environment.cores.coreCount / max(1, context.engine.count))
         // Rounded down to four significant bits, so that not every new topic changes the share of all partitions.
         let dropped = max(0, Int.bitWidth - exact.leadingZeroBitCount - 4)
@@ -180,7 +180,7 @@ final class PartitionHost: CoreService {
         let group = record.group
         if opener.postpones(group) { return }
         let directory = Self.directory(of: group)
-        let journaled = context.node.takeRecovered(group)
+        let journaled = opener.unopened.take(group)
         var settings = settings(of: topic, in: image)
         // The Raft groups of a topic are numbered in the order of its partitions.
         settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
@@ -237,7 +237,7 @@ final class PartitionHost: CoreService {
 
     private func settings(of topic: TopicRecord, in image: MetadataImage) -> PartitionSettings {
         if let last = lastSettings, last.topic == topic.id, last.version == image.version { return last.settings }
-        let settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
+        let settings = PartitionSettings(of: topic, in: image, on: context.configuration)
         lastSettings = (topic.id, image.version, settings)
         return settings
     }

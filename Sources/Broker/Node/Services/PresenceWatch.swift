@@ -13,7 +13,7 @@ final class PresenceWatch: CoreService {
     init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
         self.context = context
         self.heartbeats = heartbeats
-        let limits = context.node.configuration.limits.metadata
+        let limits = context.limits.metadata
         absences = AbsenceWatch(patience: limits.absenceMax, silencePatience: limits.silenceMax)
     }
 
@@ -24,7 +24,7 @@ final class PresenceWatch: CoreService {
         noteAbsentNodes(presence, at: now)
         // A controller that is cut off from the majority does not notice that for a while.
         if node.gateway.leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
-            node.gateway.noteMetadata(heardAt: now)
+            node.gateway.health.noteMetadata(heardAt: now)
         }
         for line in majorities.look(gateway.metadata, presence, at: now) { node.environment.log(.warning, line) }
         return nil

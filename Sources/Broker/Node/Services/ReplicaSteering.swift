@@ -34,7 +34,7 @@ final class ReplicaSteering: CoreService {
     private let movedReplicas: MovedReplicaRemover
     private let sliceSize: Int
     private var agenda: SteeringAgenda
-    private var laggingReplicas = LaggingReplicaAnnouncer()
+    private var laggingReplicas: LaggingReplicaAnnouncer
     private var returnDelay: ReturnDelay
     private var next: Instant
     /// Those of the last round.
@@ -46,13 +46,17 @@ final class ReplicaSteering: CoreService {
     /// While the node is about to stop: the Raft groups that it may still lead, last first.
     private var resigning: [RaftGroupID]?
 
-    init(_ context: CoreContext, partitions: PartitionHost, movedReplicas: MovedReplicaRemover, at now: Instant) {
+    init(
+        _ context: CoreContext, partitions: PartitionHost, movedReplicas: MovedReplicaRemover, laggingReplicas: LaggingReplicaAnnouncer,
+        at now: Instant
+    ) {
         self.context = context
         self.partitions = partitions
         self.movedReplicas = movedReplicas
-        sliceSize = max(1, context.node.configuration.limits.raft.groupsPerTurn)
+        self.laggingReplicas = laggingReplicas
+        sliceSize = max(1, context.limits.raft.groupsPerTurn)
         agenda = SteeringAgenda(sliceSize: sliceSize)
-        returnDelay = ReturnDelay(context.node.configuration.leaderReturnDelay)
+        returnDelay = ReturnDelay(context.configuration.leaderReturnDelay)
         next = now
     }
 
@@ -73,7 +77,7 @@ final class ReplicaSteering: CoreService {
         let isPresenceNew = circumstances?.presenceVersion != context.replication.presenceVersion
         if hasTakenOverDegradedGroup { reportTakeovers(image, at: now) }
         guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
-        returnDelay.note(living: context.node.nodes.living, at: now)
+        returnDelay.note(living: context.liveCluster.living, at: now)
         let renewed = renewedNodes(image)
         let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)
         steer(controlGroups + agenda.takeSlice(), image, renewed: renewed, onlyReports: false)
@@ -118,7 +122,7 @@ final class ReplicaSteering: CoreService {
         guard !context.replication.newlyLed.isEmpty, context.node.configuration.mutant != .takeoverHidesLaggingReplicas else {
             return false
         }
-        let reported = context.node.gateway.sync.view
+        let reported = context.liveCluster.sync
         return context.replication.newlyLed.contains { group in
             // An unclean election leaves one voter.
             reported.mentions(group) || context.replication.replica(group)?.configuration.voters.count == 1
@@ -136,7 +140,7 @@ final class ReplicaSteering: CoreService {
     /// - Parameter onlyReports: whether to record the lagging replicas and change nothing.
     private func steer(_ groups: [RaftGroupID], _ image: MetadataImage, renewed: Set<NodeID>, onlyReports: Bool) {
         let replication = context.replication
-        let living = context.node.nodes.living
+        let living = context.liveCluster.living
         let now = context.environment.clock.now
         var arrived: [RaftGroupID: [NodeID]] = [:]
         for group in groups {
@@ -182,7 +186,7 @@ final class ReplicaSteering: CoreService {
     /// On the controller, proposes the reassignments that the cluster plans by itself.
     private func carryOutPlan(_ image: MetadataImage) {
         guard let controller = context.gateway.controller, controller.isLeading else { return }
-        let living = Set(context.node.nodes.living + [context.nodeID])
+        let living = Set(context.liveCluster.living + [context.nodeID])
         guard !image.plan(living: living).isEmpty else { return }
         controller.perform({ image in MetadataDecision(image.plan(living: living), ()) }, done: { _ in })
     }
@@ -198,7 +202,7 @@ final class ReplicaSteering: CoreService {
         guard let shards = image.shards, let wanted = members(shards.replicas, leader: nil, image) else { return nil }
         let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + context.node.acquaintances
         return WantedMembers(
-            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.node.identity.voter })
+            voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.voter })
     }
 
     /// Transfers this core's leaderships, because the node is about to stop. At most a slice of transfers is in progress at a time.

@@ -6,6 +6,9 @@ import Storage
 /// Reports how much memory a core uses for records, once a second. It uses turns that happen anyway.
 final class MemoryReporter: CoreService {
     private let context: CoreContext
+    private let memory: RecordMemory
+    private let budget: NodeBudget
+    private let peers: any PeerLinks
     private var next = Instant.origin
     /// The size of the tail caches, and when it is counted again.
     private var tails = (bytes: 0, until: Instant.origin)
@@ -13,7 +16,12 @@ final class MemoryReporter: CoreService {
     /// Counting visits every partition, so with more than this many it happens less than once a second.
     private static let partitionsPerSecond = 2000
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, memory: RecordMemory, budget: NodeBudget, peers: any PeerLinks) {
+        self.context = context
+        self.memory = memory
+        self.budget = budget
+        self.peers = peers
+    }
 
     func turn(at now: Instant) -> Instant? {
         guard now >= next else { return nil }
@@ -24,10 +32,10 @@ final class MemoryReporter: CoreService {
             .tails: tails.bytes,
         ]
         if context.isHome {
-            bytes[.requests] = context.node.budget.bytesUsed
-            bytes[.peers] = context.node.peers.bytesQueued
+            bytes[.requests] = budget.bytesUsed
+            bytes[.peers] = peers.bytesQueued
         }
-        context.node.gateway.memory.note(bytes, ofCore: context.index)
+        memory.note(bytes, ofCore: context.index)
         return nil
     }
 }

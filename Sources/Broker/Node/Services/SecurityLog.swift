@@ -7,7 +7,7 @@ import Gateway
 final class SecurityLog: CoreService {
     private let node: Node
     private var enforcesAcls: Bool
-    private var logged: [NodeReport.Problem] = []
+    private var logged: [NodeProblem] = []
 
     /// Starts from the checkpoint's state, so that a restart without the authorizer logs the change.
     init(_ node: Node) {
@@ -27,7 +27,7 @@ final class SecurityLog: CoreService {
         }
         let id = node.configuration.id
         // An older registration describes the settings before the restart.
-        guard image.security.nodes[id] == node.gateway.security else { return }
+        guard image.security.nodes[id] == node.gateway.localNode.security else { return }
         let problems = SecurityFindings(image).problems(of: id)
         for problem in problems where !logged.contains(problem) {
             node.environment.log(problem.kind == .servesNoClient ? .error : .warning, "node \(id): \(problem.text); \(problem.remedy)")

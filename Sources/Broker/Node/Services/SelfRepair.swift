@@ -12,11 +12,11 @@ final class SelfRepair: CoreService {
     private let scrubber: Scrubber
     private var reported: [NodeProblem?] = [nil, nil, nil]
 
-    init(_ context: CoreContext, at now: Instant) {
+    init(_ context: CoreContext, link: RepairLink, unopened: RecoveredGroups, at now: Instant) {
         self.context = context
-        link = RepairLink(context.node, core: context.index)
+        self.link = link
         segments = SegmentRepairs(environment: context.environment, core: context.index, peers: link)
-        lostManifests = LostManifests(context, link: link)
+        lostManifests = LostManifests(context, unopened: unopened, link: link)
         disputes = ReplicaDisputes(environment: context.environment, core: context.index, peers: link)
         scrubber = Scrubber(context, disputes: disputes, at: now)
         segments.repaired = { [unowned replication = context.replication] in replication.checkpoint([$0], always: true) }
@@ -34,7 +34,7 @@ final class SelfRepair: CoreService {
     private func report(_ problem: NodeProblem?, in slot: Int) {
         guard problem != reported[slot] else { return }
         reported[slot] = problem
-        context.node.problems.set("damage-\(context.index)-\(slot)", problem)
+        context.problems.set("damage-\(context.index)-\(slot)", problem)
     }
 
     var counts: SelfRepairCounts {

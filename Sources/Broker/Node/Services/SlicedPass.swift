@@ -11,7 +11,7 @@ struct SlicedPass {
     private(set) var next: Instant?
 
     init(_ context: CoreContext, at now: Instant) {
-        sliceSize = max(1, context.node.configuration.limits.raft.groupsPerTurn)
+        sliceSize = max(1, context.limits.raft.groupsPerTurn)
         clock = context.environment.clock
         waiting = context.replication.groups[...]
         next = now

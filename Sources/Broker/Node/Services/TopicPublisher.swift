@@ -61,8 +61,8 @@ final class TopicPublisher: CoreService {
                 group: $0.group, name: "\($0.settings.topicName)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
                 failure: pauses[$0.group]?.reason)
         }
-        let problem = stalls.check(backlogs, limit: context.node.configuration.limits.seaweedmq.stallMax, at: now)
-        context.node.problems.set("publishing on core \(context.index)", problem)
+        let problem = stalls.check(backlogs, limit: context.limits.seaweedmq.stallMax, at: now)
+        context.problems.set("publishing on core \(context.index)", problem)
     }
 
     private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream.close() }
@@ -76,7 +76,7 @@ final class TopicPublisher: CoreService {
         if streams[group] == nil { openStream(partition, at: now) }
         // All partitions that wait for a slow target together hold at most a sixteenth of the memory for records.
         let share = max(
-            1, context.node.configuration.limits.memory.bytesMax / 16 / context.environment.cores.coreCount / max(1, streams.count))
+            1, context.limits.memory.bytesMax / 16 / context.environment.cores.coreCount / max(1, streams.count))
         guard let (number, log) = streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom(within: share),
             log.next < partition.lastStableOffset
         else { return }
@@ -94,12 +94,12 @@ final class TopicPublisher: CoreService {
         ledSince[group] = begun
         guard now >= begun + Self.takeoverDelay, now >= pauses[group]?.until ?? now, let published = partition.target
         else { return }
-        guard let publisher = context.node.configuration.publisher else {
+        guard let publisher = context.configuration.publisher else {
             return pause(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
         }
         let number = nextNumber
         nextNumber += 1
-        let inbox = context.node.inboxes[context.index]
+        let inbox = context.inbox
         let stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
         streams[group] = PublishedStream(
             number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishing.publishedTo))
@@ -112,7 +112,7 @@ final class TopicPublisher: CoreService {
         case .success(let read): outcome = read
         case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
         }
-        let limit = context.node.configuration.limits.recordLog.searchBytesMax
+        let limit = context.limits.recordLog.searchBytesMax
         context.gateway.runtime.runOnLane { _ in
             Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
         } done: { [weak self] records in

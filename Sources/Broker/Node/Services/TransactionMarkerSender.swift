@@ -23,7 +23,7 @@ final class TransactionMarkerSender: EffectPerformer {
     init(_ context: CoreContext) {
         gateway = context.gateway
         nodeID = context.nodeID
-        peerClient = context.node.peerClient
+        peerClient = context.peerClient
     }
 
     func perform(_ effect: TransactionEffect, of shard: TransactionShard) {

@@ -18,7 +18,7 @@ extension MetricsText {
         add(verdict.isWell ? 1 : 0)
         var counts: [[String]: Int] = [:]
         for problem in verdict.problems {
-            counts[[problem.kind.name, problem.severity.rawValue, problem.node.map { "\($0)" } ?? ""], default: 0] += 1
+            counts[[problem.kind.rawValue, problem.severity.rawValue, problem.node.map { "\($0)" } ?? ""], default: 0] += 1
         }
         begin(.healthProblems)
         for (labels, count) in counts.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {

@@ -32,7 +32,7 @@ extension MetricsText {
         writeTransactions(survey)
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)
-        write(HealthVerdict(survey.node.gateway.healthFacts))
+        write(HealthVerdict(survey.node.gateway.health.facts))
         writeNode(survey, omitted: omitted)
         if let process { write(process) }
     }
@@ -50,13 +50,13 @@ extension MetricsText {
         let stalled = node.gateway.forwardingPeers.stalled
         for peer in image.nodesInOrder where peer.id != node.configuration.id { add(stalled.contains(peer.id) ? 1 : 0, "\(peer.id)") }
         begin(.metadataAge)
-        add(node.gateway.metadataAge / .seconds(1))
+        add(node.gateway.health.metadataAge / .seconds(1))
         begin(.certificateExpiry)
-        for (file, end) in node.gateway.certificates.ends.sorted(by: { $0.key < $1.key }) { add(end.milliseconds / 1000, file) }
+        for (file, end) in node.gateway.health.certificates.ends.sorted(by: { $0.key < $1.key }) { add(end.milliseconds / 1000, file) }
         begin(.diskFree)
         // Omit the sample if the free space cannot be read.
         do throws(DiskError) { add(try node.environment.disk.freeBytes()) } catch { node.environment.log(.debug, "metrics: \(error)") }
-        let shares = node.gateway.memory.shares
+        let shares = node.gateway.health.memory.shares
         begin(.recordMemory)
         for share in shares { add(share.bytes, share.kind.rawValue) }
         begin(.recordMemoryMax)

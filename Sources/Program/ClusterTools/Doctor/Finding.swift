@@ -32,7 +32,7 @@ package struct Finding: Encodable, Equatable {
 extension Finding.Kind: Encodable {
     /// The verdict's `node_down` is `nodeDown` here, because the doctor's names were released first.
     init(_ kind: HealthProblem.Kind) {
-        let words = kind.name.split(separator: "_")
+        let words = kind.rawValue.split(separator: "_")
         let name = words.prefix(1).joined() + words.dropFirst().map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined()
         let shared: [Self] = [
             .advertisedWrongly, .nodeDown, .nodeUnknown, .nodesApart, .certificateEnds, .notCompacted, .notArchived, .noController,

@@ -72,7 +72,7 @@ struct HealthCheck {
         let truth = HealthTruth(world)
         for node in world.nodes {
             guard let alive = node.alive else { continue }
-            let verdict = HealthVerdict(alive.node.gateway.healthFacts)
+            let verdict = HealthVerdict(alive.node.gateway.health.facts)
             let (expected, found) = (truth.faults(knownTo: node), Set(verdict.problems.compactMap(HealthTruth.Fault.init)))
             let (missed, invented) = (expected.subtracting(found), allowsMore ? [] : found.subtracting(expected))
             guard let fault = (missed.isEmpty ? invented : missed).map({ "\($0)" }).min() else { continue }

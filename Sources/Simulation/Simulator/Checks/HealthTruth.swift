@@ -23,7 +23,7 @@ struct HealthTruth {
             case .limitReached, .notArchived, .notCompacted, .rebalanceStuck: return nil
             case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
-            default: self = .node(problem.node ?? NodeID(-1), problem.kind.name)
+            default: self = .node(problem.node ?? NodeID(-1), problem.kind.rawValue)
             }
         }
     }
@@ -68,13 +68,13 @@ struct HealthTruth {
         }
     }
 
-    private mutating func add(_ kind: HealthProblem.Kind, of node: NodeID) { common.insert(.node(node, kind.name)) }
+    private mutating func add(_ kind: HealthProblem.Kind, of node: NodeID) { common.insert(.node(node, kind.rawValue)) }
 
     /// The faults of the cluster, and those of the node itself.
     func faults(knownTo node: SimulatedNode) -> Set<Fault> {
         let id = node.configuration.id
         var faults = common.union((node.alive?.node.problems.all ?? []).map { .node(id, $0.kind.rawValue) })
-        if node.disk.faults.capacity < .max { faults.insert(.node(id, HealthProblem.Kind.diskFull.name)) }
+        if node.disk.faults.capacity < .max { faults.insert(.node(id, HealthProblem.Kind.diskFull.rawValue)) }
         return faults
     }
 

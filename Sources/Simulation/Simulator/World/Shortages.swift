@@ -77,7 +77,7 @@ struct Shortages {
         try cluster.wait(7, "node \(follower.index) gets no records, and counts as in sync") {
             world.nodes.allSatisfy { lagging(in: group, seenBy: $0) == [follower.configuration.id] }
         }
-        for node in world.nodes.compactMap({ $0.alive?.node }) where HealthVerdict(node.gateway.healthFacts).hasOnlyWarnings {
+        for node in world.nodes.compactMap({ $0.alive?.node }) where HealthVerdict(node.gateway.health.facts).hasOnlyWarnings {
             throw SimulationFailure(.safety, "the health verdict of node \(node.configuration.id) misses a stuck follower")
         }
         world.saw(.stuckFollowerReported)
@@ -87,6 +87,6 @@ struct Shortages {
     /// - Returns: nil if the node knows no leader.
     private func lagging(in group: RaftGroupID, seenBy node: SimulatedNode) -> [NodeID]? {
         guard let gateway = node.alive?.node.gateway, let leader = gateway.leaders.leader(of: group) else { return nil }
-        return gateway.sync.view.lacking(group, ledBy: leader.node)
+        return gateway.liveCluster.sync.lacking(group, ledBy: leader.node)
     }
 }

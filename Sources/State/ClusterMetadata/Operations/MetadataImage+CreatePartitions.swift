@@ -27,7 +27,8 @@ extension MetadataImage {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { increase -> Result<[PartitionRecord], OperationError> in
             do throws(OperationError) {
-                let (command, partitions) = try after.command(for: increase, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
+                let (command, partitions) = try after.command(
+                    for: increase, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
                 after.replay(command)
                 commands.append(command)
                 return .success(partitions)

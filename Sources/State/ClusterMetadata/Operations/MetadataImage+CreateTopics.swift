@@ -15,7 +15,8 @@ extension MetadataImage {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { topic -> Result<TopicRecord, OperationError> in
             do throws(OperationError) {
-                let record = try after.record(of: topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
+                let record = try after.record(
+                    of: topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
                 let command = MetadataCommand.createTopic(record)
                 after.replay(command)
                 commands.append(command)

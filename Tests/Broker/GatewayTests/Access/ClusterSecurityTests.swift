@@ -56,7 +56,7 @@ import Testing
         try cluster.start(id)
         try cluster.run(until: "the node has registered") {
             try cluster.members.values.allSatisfy {
-                $0.node.gateway.metadata.current.security.nodes[NodeID(id)] == (try node(id)).gateway.security
+                $0.node.gateway.metadata.current.security.nodes[NodeID(id)] == (try node(id)).gateway.localNode.security
             }
         }
     }
@@ -71,7 +71,7 @@ import Testing
     }
 
     private func problems(_ kind: HealthProblem.Kind) throws -> [Int32?] {
-        HealthVerdict(try node(2).gateway.healthFacts).problems.filter { $0.kind == kind }.map(\.node?.rawValue)
+        HealthVerdict(try node(2).gateway.health.facts).problems.filter { $0.kind == kind }.map(\.node?.rawValue)
     }
 
     @Test(arguments: [false, true])
@@ -110,7 +110,7 @@ import Testing
         try restart(1)
         #expect(try createTopic("u", replicas: 3) == .topicAuthorizationFailed)
         #expect(try problems(.securityDiffers) == [1, 1])
-        let warning = HealthVerdict(try node(1).gateway.healthFacts).problems.first { $0.kind == .anonymousSuperUser }
+        let warning = HealthVerdict(try node(1).gateway.health.facts).problems.first { $0.kind == .anonymousSuperUser }
         #expect(warning?.text.contains("has no effect") == true)
     }
 
@@ -145,7 +145,7 @@ import Testing
         for id: Int32 in 1...3 { image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: 1, rack: nil, endpoints: []))) }
         for id: Int32 in [1, 2, 3] { image.replay(.registerSecurity(NodeID(id), NodeSecurity(listeners: [], exemptions: nil))) }
         for id: Int32 in [1, 2] { image.replay(.registerSecurity(NodeID(id), NodeSecurity(listeners: [], exemptions: AclExemptions()))) }
-        var facts = try node(2).gateway.healthFacts
+        var facts = try node(2).gateway.health.facts
         facts.nodes[2].securityProblems = SecurityFindings(image).problems(of: NodeID(3))
         #expect(HealthVerdict(facts).problems.first { $0.kind == .aclsNotEnforced }?.severity == .degraded)
     }

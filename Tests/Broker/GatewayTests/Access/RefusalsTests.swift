@@ -10,7 +10,7 @@ import Testing
 
     private func note(_ principal: String, _ topic: String) {
         let refusal = Refusal(principal: Name(principal), address: "198.51.100.7", operation: .describe, type: .topic, name: Name(topic))
-        _ = refusals.note(refusal, in: fixture.shared.environment)
+        _ = refusals.note(refusal, in: fixture.environment)
     }
 
     @Test func aBusyClientDisplacesOnlyItsOwnOldestDenialsAndTheyAreCounted() {

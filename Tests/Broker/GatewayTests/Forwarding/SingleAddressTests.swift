@@ -248,7 +248,7 @@ extension FetchResponse {
     @Test func aDeadForwardingConnectionIsReportedAndItsClientsReconnect() throws {
         let nodes = try SingleAddressCluster()
         let gateway = try #require(nodes.cluster.members[1]).node.gateway
-        func problems() -> [HealthProblem.Kind] { gateway.localProblems(gateway.metadata.current, diskRoomBytes: nil).map(\.kind) }
+        func problems() -> [HealthProblem.Kind] { gateway.health.localProblems(gateway.metadata.current, diskRoomBytes: nil).map(\.kind) }
         let client = try nodes.connect(to: 1)
         nodes.cluster.brokenLane = .forwarding
         #expect(try client.send(try produce("narrow", [1]), version: 11).codes == [.notLeaderOrFollower])

@@ -183,13 +183,13 @@ import Testing
         _ = try fixture.ask(Self.join("b"), version: 1, on: fixture.connect(), as: Response.self)
         _ = try fixture.ask(Self.acknowledge(joined), version: 1, on: client, as: Response.self)
         fixture.advance(by: .seconds(10))
-        let problems = HealthVerdict(fixture.node.gateway.healthFacts).problems
+        let problems = HealthVerdict(fixture.node.gateway.health.facts).problems
         #expect(problems.map(\.text) == ["node 1: a rebalance has stalled for 10 s: group g waits for member a to revoke partitions"])
         #expect(problems.map(\.kind) == [.rebalanceStuck] && problems.map(\.severity) == [.warning])
         // The member's rebalance timeout ends.
         fixture.advance(by: .seconds(20))
         fixture.advance(by: .seconds(1))
-        #expect(HealthVerdict(fixture.node.gateway.healthFacts).problems.isEmpty)
+        #expect(HealthVerdict(fixture.node.gateway.health.facts).problems.isEmpty)
     }
 
     @Test func theCatalogAppliesACLsAndSettings() {

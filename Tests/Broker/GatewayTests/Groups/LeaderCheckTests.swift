@@ -25,7 +25,10 @@ import Testing
         let told = Told()
         let core = fixture.cores[0]
         let deadline = core.runtime.now + .seconds(1)
-        LeaderCheck([Self.group], until: deadline, runtime: core.runtime, shared: core.shared, leaderWaits: core.leaderWaits) { [fixture] in
+        LeaderCheck(
+            [Self.group], until: deadline, runtime: core.runtime, localNode: core.shared.localNode, liveCluster: core.shared.liveCluster,
+            peerClient: core.shared.peerClient, leaderWaits: core.leaderWaits
+        ) { [fixture] in
             told.leader = .some(fixture.leaders.leader(of: Self.group)?.node)
         }.start()
         fixture.settle()

@@ -17,7 +17,7 @@ import Testing
         #expect(before.brokers.map(\.nodeId) == [1] && before.controllerId == 1)
         #expect(before.topics[0].partitions.allSatisfy { $0.leaderId == 1 && $0.errorCode == .none })
 
-        fixture.cores[0].gateway.shared.nodes.note(absent: [NodeID(1)])
+        fixture.node.nodes.note(absent: [NodeID(1)])
         let after = try metadata(fixture)
         #expect(after.brokers.isEmpty && after.controllerId == -1)
         #expect(after.topics[0].partitions.allSatisfy { $0.leaderId == -1 && $0.errorCode == .leaderNotAvailable })

@@ -47,7 +47,7 @@ import Testing
             for core in survivor.cores { core.replication.refound(group, after: Term(100)) }
             try cluster.run(until: "the Raft group has a leader") { survivor.cores.contains { $0.replication.isLed(group) } }
         }
-        func underReplicatedShards() -> [Int] { cluster.members.values.map(\.node.gateway.healthFacts.shardsUnderReplicated) }
+        func underReplicatedShards() -> [Int] { cluster.members.values.map(\.node.gateway.health.facts.shardsUnderReplicated) }
         try recover(.metadata)
         try cluster.advance(by: .milliseconds(10_300))
         try #require(underReplicatedShards() == [0, 0, 0])

@@ -14,16 +14,16 @@ struct NodeHealthTests {
         return try fixture.ask(request, version: 2, on: fixture.connect(), as: DescribeClusterResponse.self).problems
     }
 
-    @Test(arguments: NodeProblem.Kind.allCases)
+    @Test(arguments: NodeProblem.Kind.all)
     func aNodesProblemReachesCommandsAndMetricsUntilItIsCleared(kind: NodeProblem.Kind) throws {
         let fixture = try NodeFixture()
         fixture.node.problems.set("key", NodeProblem(kind, "the text", remedy: "the remedy"))
         #expect(try reported(by: fixture).map { [$0.kind, $0.text, $0.remedy] } == [[kind.rawValue, "the text", "the remedy"]])
-        let problems = HealthVerdict(fixture.node.gateway.healthFacts).problems
-        #expect(problems.map { [$0.kind.name, $0.text, $0.remedy] } == [[kind.rawValue, "node 1: the text", "the remedy"]])
+        let problems = HealthVerdict(fixture.node.gateway.health.facts).problems
+        #expect(problems.map { [$0.kind.rawValue, $0.text, $0.remedy] } == [[kind.rawValue, "node 1: the text", "the remedy"]])
         fixture.node.problems.set("key", nil)
         #expect(try reported(by: fixture).isEmpty)
-        #expect(HealthVerdict(fixture.node.gateway.healthFacts).isWell)
+        #expect(HealthVerdict(fixture.node.gateway.health.facts).isWell)
     }
 
     @Test func manyProblemsOfOneKindHideNoOtherKind() throws {
@@ -47,8 +47,8 @@ struct NodeHealthTests {
 
     @Test func aStalledMoveIsReported() throws {
         let gateway = try NodeFixture().node.gateway
-        gateway.health.note(.init(stalledMoves: ["t-1"], fullShards: 0), ofCore: 0, at: gateway.environment.clock.now)
-        let texts = HealthVerdict(gateway.healthFacts).problems.map(\.text)
+        gateway.health.cores.note(.init(stalledMoves: ["t-1"], fullShards: 0), ofCore: 0, at: gateway.localNode.environment.clock.now)
+        let texts = HealthVerdict(gateway.health.facts).problems.map(\.text)
         #expect(texts == ["node 1: the reassignment of 1 partition (t-1) has made no progress for 120 s"])
     }
 }

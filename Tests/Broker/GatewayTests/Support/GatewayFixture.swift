@@ -37,9 +37,9 @@ final class GatewayFixture {
         change(&image)
         let metadata = MetadataCell()
         metadata.publish(image)
-        let shared = GatewayShared(
-            node: NodeID(1), environment: environment, limits: limits, metadata: metadata, leaders: LeaderTable(cores: environment.cores),
-            peerClient: peerClient, staticConfigs: [:], logins: logins, authorization: authorization)
+        let localNode = LocalNode(
+            id: NodeID(1), environment: environment, limits: limits, staticConfigs: [:], logins: logins, authorization: authorization)
+        let shared = GatewayShared(localNode, metadata: metadata, leaders: LeaderTable(cores: environment.cores), peerClient: peerClient)
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines
@@ -50,7 +50,7 @@ final class GatewayFixture {
     var leaders: LeaderTable { shared.leaders }
 
     func connect(through listener: ListenerName = ListenerName("PLAINTEXT")) -> (connection: Connection, output: ScriptedOutput) {
-        let output = ScriptedOutput(highWatermark: shared.limits.connections.answerBytesMax)
+        let output = ScriptedOutput(highWatermark: shared.localNode.limits.connections.answerBytesMax)
         let connection = cores[0].connections.open(
             remote: "198.51.100.7:4242", listener: listener, output: output, at: environment.clock.now)
         output.connection = connection

@@ -78,7 +78,7 @@ import Testing
         try second.appendRecords(2)
         try second.run(for: .seconds(5))
         #expect(first.bucket.objects == before)
-        let problems = try #require(second.node(1)).gateway.localProblems(try #require(second.metadata(on: 1)), diskRoomBytes: nil)
+        let problems = try #require(second.node(1)).gateway.health.localProblems(try #require(second.metadata(on: 1)), diskRoomBytes: nil)
         #expect(problems.contains { $0.text.contains(hasManifest ? "belongs to cluster" : "topics of another cluster") })
     }
 

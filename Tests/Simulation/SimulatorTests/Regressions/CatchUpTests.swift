@@ -52,7 +52,7 @@ import Testing
         let cluster = try ScriptedCluster(nodes: 3, mutant: mutant)
         try cluster.createPartition(on: [1, 2, 3])
         func missing(accordingTo leader: Int32) -> [NodeID]? {
-            cluster.node(2)?.gateway.sync.view.lacking(cluster.partition, ledBy: NodeID(leader))
+            cluster.node(2)?.gateway.liveCluster.sync.lacking(cluster.partition, ledBy: NodeID(leader))
         }
         cluster.kill(3)
         try cluster.run(until: "the first leader reports the missing replica") { missing(accordingTo: 1) == [NodeID(3)] }

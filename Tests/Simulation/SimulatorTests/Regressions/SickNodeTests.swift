@@ -38,7 +38,7 @@ import TransactionCoordinator
     }
 
     private func lagging(_ cluster: ScriptedCluster) -> [NodeID]? {
-        cluster.node(2)?.gateway.sync.view.lacking(cluster.partition, ledBy: NodeID(1))
+        cluster.node(2)?.gateway.liveCluster.sync.lacking(cluster.partition, ledBy: NodeID(1))
     }
 
     // MARK: - Fitness to lead
@@ -171,7 +171,7 @@ import TransactionCoordinator
         cluster.world.pause(cluster.world.nodes[0], for: 32_000_000_000)
         for blocked in [[0], [], []] {
             try cluster.run(for: .seconds(31))
-            #expect(node.gateway.health.blockedCores(at: node.environment.clock.now) == blocked)
+            #expect(node.gateway.health.cores.blockedCores(at: node.environment.clock.now) == blocked)
         }
     }
 

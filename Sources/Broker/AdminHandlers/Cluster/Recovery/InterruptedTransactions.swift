@@ -7,7 +7,8 @@ import Replication
 /// Has the transaction coordinators abort the open transactions whose records or offsets an unclean election may lose.
 struct InterruptedTransactions {
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
     /// Called when no further request is sent, so that the transactions which begin afterwards are left alone.
     let done: (_ areAborted: Bool) -> Void
 
@@ -30,9 +31,9 @@ struct InterruptedTransactions {
         let proceed = { (isDone: Bool) in
             ask(shards.dropFirst(), about: participants, failed: isDone ? failed : failed + [shard], until: deadline)
         }
-        guard let leader = shared.leaders.leader(of: shard)?.node else { return proceed(false) }
+        guard let leader = liveCluster.leader(of: shard)?.node else { return proceed(false) }
         runtime.ask(for: Self.timeout) {
-            shared.peerClient.send(AbortTransactionsCall(shard: shard, participants: participants), to: leader, done: $0)
+            peerClient.send(AbortTransactionsCall(shard: shard, participants: participants), to: leader, done: $0)
         } done: {
             proceed(($0 ?? nil) ?? false)
         }

@@ -37,7 +37,9 @@ final class UncleanElection {
     }
 
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let peerClient: any PeerClient
     private let cluster: ClusterState
     private let places: [Place]
     private let deadline: Instant
@@ -62,11 +64,15 @@ final class UncleanElection {
     private static let metadata = "__cluster_metadata"
 
     init(
-        _ places: [Place], within time: Duration, runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState,
+        _ places: [Place], within time: Duration, runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster,
+        peerClient: any PeerClient, cluster: ClusterState,
         done: @escaping ([Outcome]) -> Void
     ) {
         (self.places, self.done) = (places, done)
-        (self.runtime, self.shared, self.cluster) = (runtime, shared, cluster)
+        (self.runtime, self.cluster) = (runtime, cluster)
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
         deadline = runtime.now + time
     }
 
@@ -91,10 +97,10 @@ final class UncleanElection {
     func start() {
         let groups = places.compactMap(\.group)
         guard !groups.isEmpty else { return finish([:]) }
-        asked = cluster.presence.living.union([shared.node])
+        asked = cluster.presence.living.union([localNode.id])
         for node in asked.sorted() {
             cancellations.append(
-                runtime.ask({ shared.peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
+                runtime.ask({ peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
                     // A node that sends no reports counts as absent, not as a node without replicas.
                     if let reports { heard(reports, from: node) }
                 })
@@ -102,7 +108,7 @@ final class UncleanElection {
         _ = runtime.setTimer(at: runtime.now + Self.patience) { [self] in decide() }
     }
 
-    private var orphans: [Place] { places.filter { place in place.group.map { shared.leaders.leader(of: $0) == nil } ?? false } }
+    private var orphans: [Place] { places.filter { place in place.group.map { liveCluster.leader(of: $0) == nil } ?? false } }
 
     private func heard(_ reports: [MemberReport], from node: NodeID) {
         self.reports += reports
@@ -118,15 +124,15 @@ final class UncleanElection {
         let image = cluster.metadata
         let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
-        let running = Set(shared.peerVoters.withLock { Array($0.values) } + [registered[shared.node]].compactMap { $0 })
+        let running = Set(Array(liveCluster.voters.values) + [registered[localNode.id]].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
         var awaitsOpening = false
         for place in places {
             guard let group = place.group else { continue }
             let lost = LostGroup(
                 places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
-                lastTerm: max(shared.leaders.lastTerm(of: group) ?? .zero, termOfNow), running: running)
-            let verdict = shared.leaders.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
+                lastTerm: max(liveCluster.lastTerm(of: group) ?? .zero, termOfNow), running: running)
+            let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
             verdicts.append((group, verdict))
@@ -137,12 +143,12 @@ final class UncleanElection {
             switch verdict {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
-            case .refound(let node, let term): shared.peerClient.notify(node, of: RefoundGroup(group: group, after: term))
+            case .refound(let node, let term): peerClient.notify(node, of: RefoundGroup(group: group, after: term))
             }
         }
         let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
         let started = Set(orphans.compactMap(\.group))
-        InterruptedTransactions(runtime: runtime, shared: shared) { [self] areAborted in
+        InterruptedTransactions(runtime: runtime, liveCluster: liveCluster, peerClient: peerClient) { [self] areAborted in
             mayCommitInPart = !areAborted
             finish(waits, before: started)
         }.abort(in: recovered, image)
@@ -150,7 +156,10 @@ final class UncleanElection {
 
     private func startAgainLater() {
         _ = runtime.setTimer(at: runtime.now + Self.stepDownCheck) { [self] in
-            UncleanElection(places, within: deadline - runtime.now, runtime: runtime, shared: shared, cluster: cluster, done: done).start()
+            UncleanElection(
+                places, within: deadline - runtime.now, runtime: runtime, localNode: localNode, liveCluster: liveCluster,
+                peerClient: peerClient, cluster: cluster, done: done
+            ).start()
         }
     }
 
@@ -183,7 +192,7 @@ final class UncleanElection {
                 .eligibleLeadersNotAvailable,
                 "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost")
         }
-        guard shared.leaders.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
+        guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }
 }

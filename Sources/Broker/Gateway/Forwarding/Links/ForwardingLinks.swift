@@ -14,15 +14,29 @@ package final class ForwardingLinks {
     private static let keepAliveInterval: Duration = .milliseconds(500)
 
     private let runtime: CoreRuntime
-    private let shared: GatewayShared
+    private let localNode: LocalNode
+    private let liveCluster: LiveCluster
+    private let metadataCell: MetadataCell
+    private let peers: any PeerLinks
+    private let inboxes: [Inbox<GatewayCore>]
+    private let forwardingPeers: ForwardingPeers
     private let connections: CoreConnections
     private lazy var random = runtime.environment.random(for: "forwarding")
     private var links: [ForwardingLink.Key: ForwardingLink] = [:]
     private var dirty: [ForwardingLink] = []
     private var isTicking = false
 
-    init(runtime: CoreRuntime, shared: GatewayShared, connections: CoreConnections) {
-        (self.runtime, self.shared, self.connections) = (runtime, shared, connections)
+    init(
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, peers: any PeerLinks,
+        inboxes: [Inbox<GatewayCore>], forwardingPeers: ForwardingPeers, connections: CoreConnections
+    ) {
+        (self.runtime, self.connections) = (runtime, connections)
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.metadataCell = metadataCell
+        self.peers = peers
+        self.inboxes = inboxes
+        self.forwardingPeers = forwardingPeers
     }
 
     /// The link to a serving node. It is opened if there is none.
@@ -33,13 +47,13 @@ package final class ForwardingLinks {
 
     /// Closes the link to a node that has become unresponsive, so that its requests go to the new leaders.
     package func peerLost(_ node: NodeID) {
-        shared.forwardingPeers[node].isStalled.store(false, ordering: .relaxed)
+        forwardingPeers[node].isStalled.store(false, ordering: .relaxed)
         if let link = links[ForwardingLink.Key(isOutgoing: true, node: node, core: runtime.index)] { drop(link) }
     }
 
     private func open(_ key: ForwardingLink.Key, id: UInt64, token: UInt64) -> ForwardingLink {
         let link = ForwardingLink(
-            key, id: id, token: token, windowBytes: shared.limits.forwarding.windowBytes, peer: shared.forwardingPeers[key.node],
+            key, id: id, token: token, windowBytes: localNode.limits.forwarding.windowBytes, peer: forwardingPeers[key.node],
             owner: self, at: runtime.now)
         link.allowance = allowance
         links[key] = link
@@ -49,7 +63,7 @@ package final class ForwardingLinks {
     }
 
     /// All entry nodes together may use half of a serving node's request memory, if it has as much as this node.
-    private var allowance: Int { connections.budget.bytesMax / (2 * max(1, shared.metadata.current.nodes.count)) }
+    private var allowance: Int { connections.budget.bytesMax / (2 * max(1, metadataCell.current.nodes.count)) }
 
     private func drop(_ link: ForwardingLink) {
         guard links[link.key] === link else { return }
@@ -71,7 +85,7 @@ package final class ForwardingLinks {
             switch message {
             case .open(let channel, let client):
                 if !key.isOutgoing, link.channels[channel] == nil {
-                    ServedChannel.open(channel, on: link, for: client, connections: connections, runtime: runtime, mutant: shared.mutant)
+                    ServedChannel.open(channel, on: link, for: client, connections: connections, runtime: runtime, mutant: localNode.mutant)
                 }
             case .data(let channel, let bytes): link.channels[channel]?.received(bytes)
             case .close(let channel, let isByClient, let hasFetched):
@@ -143,16 +157,16 @@ package final class ForwardingLinks {
         let packet = ForwardingPacket(
             isFromEntry: key.isOutgoing, core: key.core, link: id, token: token, signal: segment.signal,
             acknowledged: segment.acknowledged, first: segment.first, messages: segment.messages)
-        if key.node == shared.node {
-            shared.receive(packet, from: key.node)
+        if key.node == localNode.id {
+            Self.deliver(packet, from: key.node, to: inboxes)
         } else {
-            shared.peers.send(PeerFrame(.forwarding, notes: [.forwarded(packet)]), to: key.node)
+            peers.send(PeerFrame(.forwarding, notes: [.forwarded(packet)]), to: key.node)
         }
     }
 
     // MARK: - Timers
 
-    private func isSilent(_ link: ForwardingLink) -> Bool { runtime.now - link.heardAt > shared.limits.forwarding.silenceMax }
+    private func isSilent(_ link: ForwardingLink) -> Bool { runtime.now - link.heardAt > localNode.limits.forwarding.silenceMax }
 
     private func scheduleTick() {
         isTicking = true
@@ -164,7 +178,7 @@ package final class ForwardingLinks {
         for (key, link) in links.sorted(by: { $0.key < $1.key }) {
             link.allowance = allowance
             let isProbing = link.token == 0 && link.peer.isStalled.load(ordering: .relaxed)
-            if key.isOutgoing, shared.nodes.isLost(key.node) {
+            if key.isOutgoing, liveCluster.isLost(key.node) {
                 peerLost(key.node)
             } else if key.isOutgoing, link.channels.isEmpty, link.stream.bytesQueued == 0, !isProbing {
                 drop(link)
@@ -184,7 +198,7 @@ package final class ForwardingLinks {
     /// Closes a silent outgoing link. If a live node has not even accepted it, another link finds out when that node responds again.
     private func giveUp(_ link: ForwardingLink) {
         let node = link.key.node
-        let isStalled = link.token == 0 && shared.nodes.living.contains(node)
+        let isStalled = link.token == 0 && liveCluster.living.contains(node)
         if !isStalled {
             // This node may have been paused itself.
             runtime.environment.log(.info, "the forwarding link to node \(node) was silent for too long, and is closed")
@@ -196,9 +210,9 @@ package final class ForwardingLinks {
     }
 }
 
-extension GatewayShared {
+extension ForwardingLinks {
     /// Passes a packet to the core that has its link. Any thread.
-    package func receive(_ packet: ForwardingPacket, from node: NodeID) {
+    package static func deliver(_ packet: ForwardingPacket, from node: NodeID, to inboxes: [Inbox<GatewayCore>]) {
         inboxes[abs(packet.core % inboxes.count)].post { $0.forwardingLinks.receive(packet, from: node) }
     }
 }

@@ -23,3 +23,13 @@ package final class ForwardingPeers: Sendable {
     /// The live nodes that do not respond on the forwarding connection, sorted.
     package var stalled: [NodeID] { peers.withLock { $0 }.filter { $0.value.isStalled.load(ordering: .relaxed) }.keys.sorted() }
 }
+
+extension ForwardingPeers: ProblemSource {
+    func problems(given inputs: HealthInputs) -> [NodeProblem] {
+        stalled.map {
+            .init(
+                .nodesApart, "it cannot forward its clients' requests to node \($0), which does not respond on the forwarding connection",
+                remedy: "check that the network admits three connections between the two nodes' peer addresses, and read both logs")
+        }
+    }
+}

@@ -16,7 +16,9 @@ final class FetchHandler: RequestHandler {
 
     // A class, so that each pending request holds all of these through one reference.
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let fetchSessions: FetchSessions
     let cluster: ClusterState
     let accessControl: AccessControl
     let quotas: QuotaEnforcer
@@ -25,11 +27,14 @@ final class FetchHandler: RequestHandler {
     let fetchWaits: FetchWaits
 
     init(
-        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, quotas: QuotaEnforcer,
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, fetchSessions: FetchSessions, cluster: ClusterState,
+        accessControl: AccessControl, quotas: QuotaEnforcer,
         workers: RequestWorkers, partitions: PartitionClient, fetchWaits: FetchWaits
     ) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.liveCluster = liveCluster
+        self.fetchSessions = fetchSessions
         self.cluster = cluster
         self.accessControl = accessControl
         self.quotas = quotas
@@ -50,7 +55,7 @@ final class FetchHandler: RequestHandler {
         let named = message.topics.reduce(message.forgottenTopicsData.count) { $0 + 1 + $1.partitions.count }
         guard request.context.take(work: named) else { return Self.refuse(message, request) }
         request.connection.fetches.noteFetch()
-        let sessions = shared.fetchSessions
+        let sessions = fetchSessions
         let usesTopicIDs = request.version >= 13
         switch message.sessionEpoch {
         case Self.finalEpoch, Self.initialEpoch:

@@ -110,7 +110,7 @@ struct FetchedPartitions {
 
     // MARK: - Results
 
-    mutating func store(_ result: Result<ReadOutcome, StorageError>, of read: PartitionRead, leaders: LeaderTable) {
+    mutating func store(_ result: Result<ReadOutcome, StorageError>, of read: PartitionRead, liveCluster: LiveCluster) {
         let index = read.index
         // As in Kafka, the list of aborted transactions is null unless the isolation level asks for it.
         data[index].abortedTransactions = isolationLevel == 0 ? nil : []
@@ -120,7 +120,7 @@ struct FetchedPartitions {
             data[index].errorCode = ErrorCode(error, to: .fetch)
             switch error {
             case .notLeader, .fencedLeaderEpoch:
-                guard let leader = leaders.leader(of: read.group) else { return }
+                guard let leader = liveCluster.leader(of: read.group) else { return }
                 data[index].currentLeader = .with {
                     $0.leaderId = leader.node.rawValue
                     $0.leaderEpoch = leader.term.leaderEpoch

@@ -50,7 +50,7 @@ final class PendingFetch {
         self.handler = handler
         reader = ReaderPlace(message, request)
         leaderReads = request.connection.forwarding.map { LeaderReads(message, request, in: $0) }
-        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: handler.shared.fetchSessions)
+        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: handler.fetchSessions)
         partitions = FetchedPartitions(targets, isolationLevel: message.isolationLevel)
         deadline = handler.runtime.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
     }
@@ -61,7 +61,7 @@ final class PendingFetch {
             in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session,
             access: handler.accessControl.access(of: request)
         ) { partition, metadata in
-            reader.mayFollow ? reader.nodes(near: partition, metadata, handler.shared) : nil
+            reader.mayFollow ? reader.nodes(near: partition, metadata, handler.localNode) : nil
         }
         leaderReads?.locate(partitions)
         readPartitions()
@@ -97,7 +97,7 @@ final class PendingFetch {
             var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
             read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 && !reader.isSingleAddress ? target.lastFetchedEpoch : nil
             read.request.nearer = partitions.nearerReplicas[group] ?? []
-            readsByCore[handler.shared.owner(of: group), default: []].append(read)
+            readsByCore[handler.localNode.owner(of: group), default: []].append(read)
         }
         state = .reading(coresLeft: readsByCore.count)
         guard !readsByCore.isEmpty else { return readFromLeaders() }
@@ -119,7 +119,7 @@ final class PendingFetch {
     private func refill(at index: Int, bytesMax: Int) {
         guard let group = partitions.readableGroup(at: index) else { violated("a partition that returned records must have a Raft group") }
         state = .refilling
-        send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: handler.shared.owner(of: group))
+        send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: handler.localNode.owner(of: group))
     }
 
     private func makeRead(at index: Int, from group: RaftGroupID, bytesMax: Int, atLeastOneBatch: Bool) -> PartitionRead {
@@ -137,7 +137,7 @@ final class PendingFetch {
 
     private func send(_ reads: [PartitionRead], to owner: Int) {
         handler.partitions.on(owner, { owner, done in PartitionRead.perform(reads, with: owner.engine, done: done) }) { [self] results in
-            for (read, result) in zip(reads, results) { partitions.store(result, of: read, leaders: handler.shared.leaders) }
+            for (read, result) in zip(reads, results) { partitions.store(result, of: read, liveCluster: handler.liveCluster) }
             switch state {
             case .reading(coresLeft: 1): readFromLeaders()
             case .reading(let coresLeft): state = .reading(coresLeft: coresLeft - 1)
@@ -223,7 +223,7 @@ final class PendingFetch {
         var positionsByCore: [Int: [PartitionWait.Position]] = [:]
         for index in partitions.targets.indices {
             guard let position = partitions.waitPosition(at: index), !isRemote(index) else { continue }
-            positionsByCore[handler.shared.owner(of: position.group), default: []].append(position)
+            positionsByCore[handler.localNode.owner(of: position.group), default: []].append(position)
         }
         let wait = PartitionWait(for: self, partitions: handler.partitions, fetchWaits: handler.fetchWaits)
         state = .waiting(wait)

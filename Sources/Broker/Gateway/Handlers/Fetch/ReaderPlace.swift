@@ -24,14 +24,14 @@ struct ReaderPlace {
 
     /// The nodes in the client's rack that have a replica of the partition and the client's listener. Empty if this node is in that rack,
     /// or if the rack-aware selector is off.
-    func nodes(near partition: PartitionRecord, _ image: MetadataImage, _ node: GatewayShared) -> [NodeID] {
+    func nodes(near partition: PartitionRecord, _ image: MetadataImage, _ node: LocalNode) -> [NodeID] {
         guard let rack, BrokerConfigs.replicaSelectorClass.value(in: node.staticConfigs) == Self.rackSelector,
-            image.nodes[node.node]?.rack != rack
+            image.nodes[node.id]?.rack != rack
         else {
             return []
         }
         return partition.replicas.filter { replica in
-            guard replica != node.node, let record = image.nodes[replica] else { return false }
+            guard replica != node.id, let record = image.nodes[replica] else { return false }
             return record.rack == rack && record.endpoint(listener: listener) != nil
         }
     }

@@ -16,11 +16,14 @@ import PeerCalls
 struct ConsumerGroupHeartbeatHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule(carriesMembers: true) { planner in
-        planner.start { (message: ConsumerGroupHeartbeatRequest) in planner.coordinators.consumerGroupHeartbeat(message, in: planner.session) }
+        planner.start { (message: ConsumerGroupHeartbeatRequest) in
+            planner.coordinators.consumerGroupHeartbeat(message, in: planner.session)
+        }
     }
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let peerClient: any PeerClient
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
@@ -99,11 +102,11 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
         } done: { (result: Result<Response, CoordinatorError>) in
             switch result {
             case .success(let response): request.respond(response)
-            case .failure(.notCoordinator(let leader?)) where leader != shared.node && message.memberEpoch == -1:
+            case .failure(.notCoordinator(let leader?)) where leader != localNode.id && message.memberEpoch == -1:
                 let leave = LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (message.groupId, message.memberId) }
                 let call = LeaveGroupCall(clientID: client.clientID, host: client.host, version: 0, message: leave)
                 runtime.ask(for: LeaveGroupHandler.forwardingTimeout) {
-                    shared.peerClient.send(call, to: leader, done: $0)
+                    peerClient.send(call, to: leader, done: $0)
                 } done: { response in
                     let code = response.flatMap(\.self).flatMap(\.self)?.errorCode ?? .notCoordinator
                     guard code.isNone else { return request.respond(Self.failure(code == .unknownMemberId ? code : .notCoordinator)) }

@@ -3,6 +3,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 
 /// FindCoordinator, v0-v6: the node that leads the shard of a group or of a transactional id.
 ///
@@ -17,7 +18,9 @@ struct FindCoordinatorHandler: RequestHandler {
     static let forwarding = ForwardingRule.never
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
     let cluster: ClusterState
     let leaderWaits: LeaderWaits
 
@@ -55,9 +58,12 @@ struct FindCoordinatorHandler: RequestHandler {
             return Self.respond(keys.map { Self.found($0, broker.record.id, broker.endpoint) }, request)
         }
         let shards = Distinct(keys.map { placement.group(for: $0) })
-        let deadline = runtime.now + shared.limits.groups.electionWaitMax
-        LeaderCheck(shards.elements, until: deadline, runtime: runtime, shared: shared, leaderWaits: leaderWaits) {
-            let leaders = shared.leaders.leaders(of: shards.elements)
+        let deadline = runtime.now + localNode.limits.groups.electionWaitMax
+        LeaderCheck(
+            shards.elements, until: deadline, runtime: runtime, localNode: localNode, liveCluster: liveCluster, peerClient: peerClient,
+            leaderWaits: leaderWaits
+        ) {
+            let leaders = liveCluster.leaders(of: shards.elements)
             if leaders.contains(nil), cluster.isCutOff(from: [placement.replicas]) { return request.turnAway() }
             let excluded = cluster.metadata.nodesServingNoClient
             let coordinators = zip(keys, shards.places).map { key, place -> Coordinator in
@@ -82,7 +88,7 @@ struct FindCoordinatorHandler: RequestHandler {
         let code: ErrorCode =
             switch keyType {
             case Self.group: .coordinatorNotAvailable
-            case Self.transaction: cluster.metadata.transactionRefusal(shared.mutant) ?? .coordinatorNotAvailable
+            case Self.transaction: cluster.metadata.transactionRefusal(localNode.mutant) ?? .coordinatorNotAvailable
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }

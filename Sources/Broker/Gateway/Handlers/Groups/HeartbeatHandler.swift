@@ -9,7 +9,7 @@ struct HeartbeatHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.heartbeat) }
 
-    let shared: GatewayShared
+    let localNode: LocalNode
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
 
@@ -23,7 +23,7 @@ struct HeartbeatHandler: RequestHandler {
         // would delay later ones.
         let isAlone = request.connection.requestsInFlight == 1
         let isAwaited = message.groupInstanceId != nil && ProvenClients.staticMembersAwaitHeartbeats(request.connection.clientSoftware)
-        let holdFor = isAlone && client.isProven && !isAwaited ? shared.limits.groups.heartbeatHoldMax : nil
+        let holdFor = isAlone && client.isProven && !isAwaited ? localNode.limits.groups.heartbeatHoldMax : nil
         if holdFor != nil {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: message.groupId, id: message.memberId))

@@ -10,7 +10,8 @@ struct LeaveGroupHandler: RequestHandler {
     static let forwarding = ForwardingRule { $0.start($0.coordinators.leaveGroup) }
 
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let peerClient: any PeerClient
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
 
@@ -28,11 +29,11 @@ struct LeaveGroupHandler: RequestHandler {
         coordinatorClient.leave(leave) { result in
             switch result {
             case .success(let response): request.respond(response)
-            case .failure(.notCoordinator(let leader?)) where leader != shared.node:
+            case .failure(.notCoordinator(let leader?)) where leader != localNode.id:
                 let call = LeaveGroupCall(
                     clientID: leave.client.clientID, host: leave.client.host, version: leave.version, message: leave.message)
                 runtime.ask(for: Self.forwardingTimeout) {
-                    shared.peerClient.send(call, to: leader, done: $0)
+                    peerClient.send(call, to: leader, done: $0)
                 } done: { response in
                     request.respond(response.flatMap(\.self).flatMap(\.self) ?? .with { $0.errorCode = .notCoordinator })
                 }

@@ -20,7 +20,8 @@ struct MetadataHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...13
     static let forwarding = ForwardingRule.never
 
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
     let cluster: ClusterState
     let accessControl: AccessControl
     let leaderWaits: LeaderWaits
@@ -53,7 +54,7 @@ struct MetadataHandler: RequestHandler {
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
             // Another request may have just created these topics, or an election may be in progress.
-            return leaderWaits.whenLed(groups(shown), within: shared.limits.metadata.electionWaitMax) {
+            return leaderWaits.whenLed(groups(shown), within: localNode.limits.metadata.electionWaitMax) {
                 respond(shown, failures: [:], message, request)
             }
         }
@@ -78,7 +79,7 @@ struct MetadataHandler: RequestHandler {
             }
             return seen.insert(name).inserted ? name : nil
         }
-        return Array(missing.prefix(shared.limits.metadata.autoCreatedPerRequestMax))
+        return Array(missing.prefix(localNode.limits.metadata.autoCreatedPerRequestMax))
     }
 
     /// The Raft groups of the requested partitions that have a leader or can elect one.
@@ -119,7 +120,7 @@ struct MetadataHandler: RequestHandler {
             records.append(record)
         }
         guard cluster.presence.lacksMajority(image.nodes.keys) else { return respond(response, withPartitionsOf: records, request) }
-        TopicDescriber(request, shared: shared, cluster: cluster).addPartitions(of: records, to: &response)
+        TopicDescriber(request, localNode: localNode, liveCluster: liveCluster, cluster: cluster).addPartitions(of: records, to: &response)
         let leaderless = response.topics.flatMap {
             $0.partitions.lazy.filter { $0.leaderId < 0 }.map { $0.replicaNodes.map { NodeID($0) } }
         }
@@ -128,8 +129,8 @@ struct MetadataHandler: RequestHandler {
     }
 
     private func respond(_ response: MetadataResponse, withPartitionsOf records: [TopicRecord?], _ request: Request) {
-        let describer = TopicDescriber(request, shared: shared, cluster: cluster)
-        guard records.reduce(0, { $0 + ($1?.partitions.count ?? 0) }) <= shared.limits.metadata.inlinePartitionsMax else {
+        let describer = TopicDescriber(request, localNode: localNode, liveCluster: liveCluster, cluster: cluster)
+        guard records.reduce(0, { $0 + ($1?.partitions.count ?? 0) }) <= localNode.limits.metadata.inlinePartitionsMax else {
             return request.respond(response, on: workers) { describer.addPartitions(of: records, to: &$0) }
         }
         var response = response

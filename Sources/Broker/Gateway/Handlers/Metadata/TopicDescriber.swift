@@ -15,7 +15,7 @@ package struct TopicDescriber: Sendable {
         package var offline: [Int32]
     }
 
-    private let leaders: LeaderTable
+    private let liveCluster: LiveCluster
     /// The nodes that have the client's listener.
     private let listening: Set<NodeID>
     private let isSingleAddress: Bool
@@ -26,16 +26,16 @@ package struct TopicDescriber: Sendable {
     private let presence: Presence
     private let sync: SyncTable.View
 
-    package init(_ request: Request, shared: GatewayShared, cluster: ClusterState) {
-        self.leaders = shared.leaders
+    package init(_ request: Request, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState) {
+        self.liveCluster = liveCluster
         let listener = request.context.listener.rawValue
         self.listening = Set(cluster.metadata.nodes.values.lazy.filter { $0.endpoint(listener: listener) != nil }.map(\.id))
-        self.isSingleAddress = shared.isSingleAddress(request.context.listener)
+        self.isSingleAddress = localNode.isSingleAddress(request.context.listener)
         self.version = request.version
-        self.lost = shared.nodes.lost
+        self.lost = liveCluster.lost
         self.absent = cluster.unlistedNodes
         self.presence = cluster.presence
-        self.sync = shared.sync.view
+        self.sync = liveCluster.sync
     }
 
     /// Fills in the partitions of a response's topics.
@@ -59,9 +59,9 @@ package struct TopicDescriber: Sendable {
     /// The partitions of a topic, or some of them, in order.
     package func partitions(of topic: TopicRecord, _ range: Range<Int>? = nil) -> [Partition] {
         let partitions = topic.partitions[range ?? 0..<topic.partitions.count]
-        let known = leaders.leaders(of: partitions.lazy.map(\.group))
+        let known = liveCluster.leaders(of: partitions.lazy.map(\.group))
         return zip(partitions, known).map { partition, leader in
-            describe(partition, leader ?? leaders.readOnlyReplica(of: partition, presence))
+            describe(partition, leader ?? liveCluster.readOnlyReplica(of: partition, presence))
         }
     }
 

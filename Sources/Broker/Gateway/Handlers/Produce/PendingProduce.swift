@@ -172,14 +172,14 @@ final class PendingProduce {
         open += 1
         let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
-            return handler.appendQueues.on(handler.shared.owner(of: group)) { owner, done in
+            return handler.appendQueues.on(handler.localNode.owner(of: group)) { owner, done in
                 owner.append(append, to: group, from: client, done: done)
             } done: { [self] outcome in
                 settle(place, group, outcome, appendTime: appendTime)
             }
         }
         let adds = request.version >= 12
-        handler.transactionalAppends.on(handler.shared.owner(of: group)) { owner, done in
+        handler.transactionalAppends.on(handler.localNode.owner(of: group)) { owner, done in
             owner.append(append, of: transactionalID, to: group, adds: adds, from: client, done: done)
         } done: { [self] (outcome: TransactionalAppends.Outcome) in
             switch outcome {
@@ -253,7 +253,7 @@ final class PendingProduce {
 
     /// Adds the current leader and its address to the response (KIP-951). Clients of a single-address listener know no leaders.
     private func nameLeader(of group: RaftGroupID, at place: (Int, Int)) {
-        guard request.version >= 10, !request.connection.isForwarded, let leader = handler.shared.leaders.leader(of: group),
+        guard request.version >= 10, !request.connection.isForwarded, let leader = handler.liveCluster.leader(of: group),
             let endpoint = handler.cluster.metadata.nodes[leader.node]?.endpoint(listener: request.context.listener.rawValue)
         else { return }
         response.responses[place.0].partitionResponses[place.1].currentLeader = .with {

@@ -25,7 +25,8 @@ final class ProduceHandler: RequestHandler {
 
     // A class, so that each pending request holds all of these through one reference.
     let runtime: CoreRuntime
-    let shared: GatewayShared
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
     let cluster: ClusterState
     let accessControl: AccessControl
     let workers: RequestWorkers
@@ -36,12 +37,14 @@ final class ProduceHandler: RequestHandler {
     unowned let starter: any RequestStarter
 
     init(
-        runtime: CoreRuntime, shared: GatewayShared, cluster: ClusterState, accessControl: AccessControl, workers: RequestWorkers,
+        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState, accessControl: AccessControl,
+        workers: RequestWorkers,
         allowances: TurnAllowances, partitions: PartitionClient, appendQueues: AppendQueues, transactionalAppends: TransactionalAppends,
         starter: any RequestStarter
     ) {
         self.runtime = runtime
-        self.shared = shared
+        self.localNode = localNode
+        self.liveCluster = liveCluster
         self.cluster = cluster
         self.accessControl = accessControl
         self.workers = workers
@@ -71,7 +74,7 @@ final class ProduceHandler: RequestHandler {
         if let id = message.transactionalId, !accessControl.access(of: request).allows(.write, on: .transactionalID, id) {
             return PendingProduce(message, request, self).fail(.transactionalIdAuthorizationFailed)
         }
-        if message.transactionalId != nil, let refusal = cluster.metadata.transactionRefusal(shared.mutant) {
+        if message.transactionalId != nil, let refusal = cluster.metadata.transactionRefusal(localNode.mutant) {
             return PendingProduce(message, request, self).fail(ErrorCode(transaction: refusal, toProduce: request.version))
         }
         PendingProduce(message, request, self).start()

@@ -1,0 +1,60 @@
+package import Authorization
+package import ClusterMetadata
+package import Environment
+
+/// This node as it was started: its id, environment, limits and static settings. Immutable.
+package final class LocalNode: Sendable {
+    package let id: NodeID
+    package let environment: any NodeEnvironment
+    package let limits: Limits
+    /// The node's static settings (Kafka's names), as given at start.
+    package let staticConfigs: [String: String]
+    /// The SASL settings of the listeners that use SASL.
+    let logins: [ListenerName: LoginRules]
+    /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
+    let authorization: Authorizer.Settings?
+    /// The node's listeners and security settings; nil if it registers none.
+    package let security: NodeSecurity?
+    /// Nil if delegation tokens are disabled.
+    package let tokens: TokenRules?
+    let mutant: Mutant?
+    let coreCount: Int
+    private let singleAddressListeners: Set<ListenerName>
+
+    package init(
+        id: NodeID, environment: any NodeEnvironment, limits: Limits, staticConfigs: [String: String],
+        logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
+        mutant: Mutant? = nil
+    ) {
+        (self.id, self.environment, self.limits, self.staticConfigs) = (id, environment, limits, staticConfigs)
+        (self.logins, self.authorization, self.security, self.mutant) = (logins, authorization, security, mutant)
+        tokens = TokenRules(staticConfigs)
+        coreCount = environment.cores.coreCount
+        singleAddressListeners = Set(BrokerConfigs.singleAddressListeners.value(in: staticConfigs).map { ListenerName($0.uppercased()) })
+    }
+
+    package var hasSingleAddressListeners: Bool { !singleAddressListeners.isEmpty }
+
+    /// Whether this node serves every request that arrives on the listener, and forwards it where needed.
+    package func isSingleAddress(_ listener: ListenerName) -> Bool { singleAddressListeners.contains(listener) }
+
+    /// The broker settings that are in force on this node.
+    func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: id, in: image, staticConfigs: staticConfigs) }
+
+    /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
+    package func authorization(in image: MetadataImage) -> Authorizer.Settings? {
+        guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }
+        (settings.superUsers, settings.sharesUnruled) = (exemptions.superUsers, exemptions.allowsEveryone)
+        return settings
+    }
+
+    /// Where the node keeps its data: its one log directory.
+    package var logDirectory: String {
+        BrokerConfigs.logDirs.parse(staticConfigs[BrokerConfigs.logDirs.name]) ?? BrokerConfigs.logDir.value(in: staticConfigs)
+    }
+
+    /// The core that drives a Raft group. Groups are numbered in order of creation, so the partitions of a topic spread evenly.
+    package func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: coreCount) }
+
+    package static func owner(of group: RaftGroupID, cores: Int) -> Int { Int(group.rawValue % UInt64(cores)) }
+}

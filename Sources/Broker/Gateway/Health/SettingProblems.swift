@@ -1,0 +1,60 @@
+import Authorization
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Quotas
+
+/// The problems that follow from comparing the node's settings and limits with the metadata and the disk.
+struct SettingProblems: ProblemSource {
+    /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.
+    private static let diskRoomMin: Int64 = 2 << 20
+
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+
+    func problems(given inputs: HealthInputs) -> [NodeProblem] {
+        let image = inputs.image
+        var problems: [NodeProblem] = []
+        if let warning = localNode.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
+        if let diskRoomBytes = inputs.diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
+            let reserve = roundedSize(localNode.limits.journal.freeBytesReserve)
+            problems.append(
+                .init(
+                    .diskFull,
+                    "its disk is full except for the reserve of \(reserve), so it rejects records and offset commits: "
+                        + "writes fail unless a majority of their replicas has space",
+                    remedy: "enlarge the disk, delete topics or shorten their retention; the node resumes by itself"))
+        }
+        if localNode.hasSingleAddressListeners, !ClusterState.expects(.forwarding, in: image) {
+            problems.append(
+                .init(
+                    .listenerWaiting,
+                    "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
+                    remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
+        }
+        // Every node has the same metadata, so one of them reports its limits.
+        if liveCluster.leader(of: .metadata)?.node == localNode.id { problems += metadataLimits(image) }
+        return problems
+    }
+
+    private func metadataLimits(_ image: MetadataImage) -> [NodeProblem] {
+        let now = localNode.environment.clock.wallTime
+        // Expired tokens make room for new ones.
+        let tokens = image.tokens.count < MetadataImage.tokensMax ? 0 : image.tokens.inOrder.count { $0.value.expires >= now }
+        let partitions = localNode.limits.metadata.partitionLimit(at: image.featureLevel)
+        let tables: [(what: String, count: Int, max: Int, remedy: String)] = [
+            ("partitions", image.partitionCount, partitions.count, "delete unused topics, or \(partitions.remedy)"),
+            ("ACLs", image.rules.count, MetadataImage.rulesMax, "delete unused ACLs, or replace them with prefixed ones"),
+            ("users", image.users.count, MetadataImage.usersMax, "delete unused users"),
+            ("quota entities", image.quotas.count, MetadataImage.quotasMax, "delete unused quotas, or replace them with a default"),
+            ("delegation tokens", tokens, MetadataImage.tokensMax, "expire unused tokens"),
+            (
+                "groups with their own settings", image.groupConfigs.count, localNode.limits.metadata.configuredGroupsMax,
+                "delete the settings of unused groups"
+            ),
+        ]
+        return tables.filter { $0.count >= $0.max }.map {
+            .init(.limitReached, "it rejects new \($0.what): the cluster has reached its limit of \($0.max)", remedy: $0.remedy)
+        }
+    }
+}

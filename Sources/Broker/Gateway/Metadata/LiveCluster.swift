@@ -1,0 +1,62 @@
+import ClusterMetadata
+package import Environment
+package import Raft
+package import Replication
+import Synchronization
+
+/// Which nodes are alive, lead and lag, as this node sees it. It only reads: replication and the node write the tables. Any thread.
+package final class LiveCluster: Sendable {
+    private let own: NodeID
+    private let leaderTable: LeaderTable
+    private let syncTable: SyncTable
+    private let peerTable: PeerTable
+    private let peerVoters: PeerVoters
+
+    init(seenBy own: NodeID, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
+        (self.own, leaderTable, syncTable, peerTable, peerVoters) = (own, leaders, sync, nodes, voters)
+    }
+
+    // MARK: - Raft groups
+
+    package func leader(of group: RaftGroupID) -> LeaderTable.Leader? { leaderTable.leader(of: group) }
+
+    package func leaders(of groups: some Sequence<RaftGroupID>) -> [LeaderTable.Leader?] { leaderTable.leaders(of: groups) }
+
+    package func lastTerm(of group: RaftGroupID) -> Term? { leaderTable.lastTerm(of: group) }
+
+    /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
+    func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> LeaderTable.Leader? {
+        guard let node = presence.readOnlyServer(of: partition.replicas),
+            let term = node == presence.own ? leaderTable.readOnlyTerm(partition.group) : lastTerm(of: partition.group)
+        else { return nil }
+        return LeaderTable.Leader(node: node, term: term)
+    }
+
+    /// The replicas that their leaders have reported as lagging.
+    package var sync: SyncTable.View { syncTable.view }
+
+    // MARK: - Other nodes
+
+    package var presence: Presence { peerTable.presence(seenBy: own) }
+    package var living: [NodeID] { peerTable.living }
+    var lost: Set<NodeID> { peerTable.lost }
+    var absent: Set<NodeID> { peerTable.absent }
+    var longAbsent: Set<NodeID> { peerTable.longAbsent }
+    package var voters: [NodeID: VoterID] { peerVoters.all }
+
+    package func isLost(_ node: NodeID) -> Bool { peerTable.isLost(node) }
+}
+
+/// The voter id with which each peer last introduced itself. Any thread.
+package final class PeerVoters: Sendable {
+    private let byNode = Mutex<[NodeID: VoterID]>([:])
+
+    package init() {}
+
+    package var all: [NodeID: VoterID] { byNode.withLock { $0 } }
+
+    package subscript(node: NodeID) -> VoterID? { byNode.withLock { $0[node] } }
+
+    /// - Returns: the node's previous voter id.
+    package func update(_ voter: VoterID) -> VoterID? { byNode.withLock { $0.updateValue(voter, forKey: voter.node) } }
+}
