@@ -1,4 +1,6 @@
 /// A deliberate bug that a test can enable, to prove that its checkers catch it. Production code never enables one.
+///
+/// The names are values of `martlet simulate --mutant`. Add none for a single bug: write a scripted test, and state the invariant.
 public enum Mutant: String, CaseIterable, Sendable {
     /// Raft sends a vote before it is on disk.
     case voteNotSynced
@@ -28,8 +30,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case segmentTailKept
     /// Records are served from a segment file without being verified.
     case damagedRecordsServed
-    /// A repair accepts records from a replica that is less compacted, which brings back values that were replaced.
-    case repairRevivesRecords
     /// A snapshot counts as complete once the first chunk of its records has arrived.
     case snapshotSuffixLost
     /// A follower acknowledges an installed snapshot before its data is on disk.
@@ -200,65 +200,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case producersEvictedByTimestamp
     /// Compaction fails on a tombstone whose timestamp is too far from the delete horizon.
     case tombstoneStopsCompaction
-    /// A Raft group stays without a leader for too long after a node's disk has begun to hang.
-    case slowDiskDelaysElection
-
-    // Bugs that the simulator once found. Each has a scripted regression test that runs with and without it.
-
-    /// A learner that missed its leader's last heartbeat before the group went to sleep never asks for the leader.
-    case learnerNeverAsksForLeader
-    /// A snapshot head that a follower is still fetching is evicted for another one.
-    case fetchedHeadEvicted
-    /// A follower requests the same snapshot head again although its records were deleted.
-    case staleHeadRequestedAgain
-    /// Snapshots are fetched in the order of their Raft groups' ids, not in the order of their waiting.
-    case snapshotsFetchedByGroupID
-    /// A follower keeps requesting snapshot records that its source has lost.
-    case lostSnapshotRecordsAwaited
-    /// A starting node truncates the journal up to a checkpoint whose directory entry may not be durable.
-    case checkpointNameNotSynced
-    /// A leader's first entry is applied, but reported as pending when the batches after it find no disk space.
-    case epochEntryNotCounted
-    /// A new leader of an empty partition accepts an unknown producer at any sequence number.
-    case emptyPartitionAcceptsAnySequence
-    /// A restarted node does not open a replica that is being reassigned to other nodes.
-    case reassignedReplicaNotOpened
-    /// A node deletes its replica before the partition's reassignment is complete.
-    case replicaDeletedDuringReassignment
-    /// The metadata image tracks former coordinators at feature levels whose checkpoints do not store them.
-    case formerCoordinatorsTrackedEarly
-    /// A restarted node accepts clients before it has the current ACLs.
-    case staleACLsServed
-    /// Transactional clients get a fatal error while a bootstrapping cluster waits for a node to register.
-    case transactionsRejectedAtBootstrap
-    /// The marker of a transaction without records in a partition ends the producer's next transaction there.
-    case markerEndsNextTransaction
-    /// A new transaction coordinator keeps a transaction in doubt although it has just allowed a write to it.
-    case transactionStaysInDoubt
     /// A batch with the sequence numbers of an aborted transaction is acknowledged as a retry, and is not written.
     case reusedSequenceAcknowledged
-    /// A new leader reports its lagging replicas only in its next periodic round. Until then, the health verdict is too good.
-    case takeoverHidesLaggingReplicas
-    /// A follower holds a leader's lease against that same leader when it campaigns again.
-    case leaseHeldAgainstLeader
-    /// A leader drops the entries after a snapshot while a member fetches it, so the member needs one snapshot after another.
-    case snapshotOutrun
-    /// A node whose disk hangs keeps its leaderships.
-    case slowDiskKeepsLeadership
-    /// The journal recycles the files that an erasure has emptied, with the deleted records still in them.
-    case erasedJournalFileRecycled
-    /// A forwarded batch goes to a new leader at once, ahead of the earlier batches that wait for a retry.
-    case forwardedBatchOvertakes
-    /// A forwarded batch without a producer id is sent again although its first attempt may have been appended.
-    case forwardedBatchRepeated
-    /// The node that serves a forwarded request takes its client for anonymous.
-    case forwardedPrincipalLost
-    /// After a pause, a node forwards requests that their clients have repeated through another node.
-    case forwardedAfterPause
-    /// In the simulator: a paused node never learns that a client has disconnected.
-    case disconnectLostWhilePaused
-    /// In the simulator: the checkers compare replicas of deleted partitions.
-    case deletedPartitionChecked
-    /// In the simulator: the final check reads archived records that the leader has already deleted.
-    case deletedArchiveChecked
 }

@@ -248,7 +248,7 @@ package final class Node: Sendable {
         // is better than waiting for a majority that may not return.
         let isGuarded =
             configuration.authorization != nil || configuration.security.map { image.mayHaveShortfall($0, on: configuration.id) } ?? false
-        guard hasCaughtUp || configuration.mutant == .staleACLsServed || !isGuarded && (isFull || !needsLeaders) else {
+        guard hasCaughtUp || !isGuarded && (isFull || !needsLeaders) else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }

@@ -99,7 +99,7 @@ public final class Journal: Sendable {
             do { try mark?.remove() } catch { throw JournalError(error) }
         }
         let groups = try recovery.groups()
-        var writer = try JournalWriter(recovery, limits: limits, random: random, mutant: mutant)
+        var writer = try JournalWriter(recovery, limits: limits, random: random)
         writer.mark = mark
         if let written = try writer.write(repairs) { try writer.sync(written, clock: nil) }
         let freeBytes: Int64

@@ -26,7 +26,7 @@ extension ReplicationCore {
         guard replica.raft.look().needsTicks else { return applied }
         let little = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
         guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return little }
-        let limit = replica.group.isPartition || mutant == .snapshotOutrun ? 16 * count : .max
+        let limit = replica.group.isPartition ? 16 * count : .max
         let lacked = max(matched.byThoseHere, replica.raft.cut(keepingApplied: limit, bytesMax: .max))
         return min(applied, max(matched.byAll, min(little, lacked)))
     }

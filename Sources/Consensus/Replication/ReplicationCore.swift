@@ -104,7 +104,7 @@ public final class ReplicationCore {
         self.checkpointer = Checkpointer(limits.disk)
         self.ticker = Ticker(limits.raft)
         self.throttle = CatchUpThrottle(limits.snapshots, cores: environment.cores.coreCount)
-        self.heads = SnapshotHeads(limits.snapshots, mutant: mutant)
+        self.heads = SnapshotHeads(limits.snapshots)
         self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
     }
 

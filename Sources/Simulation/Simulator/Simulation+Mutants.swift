@@ -7,24 +7,11 @@ extension Simulation {
         switch mutant {
         case .commitOlderTerm, .newcomerVotes: false
         // A scripted test catches this.
-        case .repairRevivesRecords, .compactionPassesRecoveryPoint: false
+        case .compactionPassesRecoveryPoint: false
         // `ArchiveOwnerTests` and `ArchiveUploadTests` catch these.
         case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
             .archiveDelayRestarted, .lostManifestPageKept, .archiveMarkIgnored, .newerManifestOverwritten, .inheritedObjectsDeletedAtOnce,
             .replacedObjectsDeletedAtOnce:
-            false
-        // `SlowDiskTests` and `ErasureTests` catch these.
-        case .slowDiskKeepsLeadership, .slowDiskDelaysElection, .erasedJournalFileRecycled: false
-        // `SingleAddressTests` catches these.
-        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost, .forwardedAfterPause: false
-        // `LeaseTests` and `CatchUpTests` catch these.
-        case .leaseHeldAgainstLeader, .takeoverHidesLaggingReplicas, .snapshotOutrun: false
-        // Scripted regression tests catch these.
-        case .learnerNeverAsksForLeader, .fetchedHeadEvicted, .staleHeadRequestedAgain, .snapshotsFetchedByGroupID,
-            .lostSnapshotRecordsAwaited, .checkpointNameNotSynced, .epochEntryNotCounted, .emptyPartitionAcceptsAnySequence,
-            .reassignedReplicaNotOpened, .replicaDeletedDuringReassignment, .formerCoordinatorsTrackedEarly, .staleACLsServed,
-            .transactionsRejectedAtBootstrap, .markerEndsNextTransaction, .transactionStaysInDoubt, .disconnectLostWhilePaused,
-            .deletedPartitionChecked, .deletedArchiveChecked:
             false
         default: true
         }
@@ -65,12 +52,6 @@ extension Simulation {
             profile.partitions = 1
             profile.consumers = 6
             profile.traffic = .none
-        case .forwardedBatchOvertakes, .forwardedBatchRepeated, .forwardedPrincipalLost:
-            profile.resize(to: 3)
-            profile.traffic = .none
-            profile.traffic.guests = mutant == .forwardedPrincipalLost ? 1 : 0
-            (profile.wireClients, profile.faultPause, profile.syncMax) = (6, .milliseconds(500), .milliseconds(20))
-            profile.useSingleAddress(seed: 2)
         case .conflictKept:
             profile.resize(to: 3)
             profile.faultPause = .milliseconds(500)

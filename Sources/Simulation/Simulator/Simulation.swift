@@ -224,7 +224,7 @@ extension SimulatedWorld {
             throw SimulationFailure(.liveness, "group \(group): only \(replicas.count) replicas are there")
         }
         // The leader removes deleted records from the archive at once, possibly before a follower has applied the deletion.
-        let deleted = archive == nil || mutant == .deletedArchiveChecked ? 0 : replicas.map(\.logStart).max() ?? 0
+        let deleted = archive == nil ? 0 : replicas.map(\.logStart).max() ?? 0
         for (node, partition) in replicas.enumerated() {
             if partition.logStart < partition.inspector.localStart { saw(.recordsInArchiveAlone) }
             try verify(partition, from: max(partition.logStart, deleted), on: node)

@@ -1,9 +1,9 @@
-package import Environment
+import Environment
 import KafkaProtocol
 
 extension MetadataImage {
     /// Applies a committed command. It never fails: a command that no longer applies, for example to a deleted topic, changes nothing.
-    package mutating func replay(_ command: MetadataCommand, mutant: Mutant? = nil) {
+    package mutating func replay(_ command: MetadataCommand) {
         version += 1
         switch command {
         case .formCluster(let id):
@@ -24,12 +24,12 @@ extension MetadataImage {
             rulesVersion = version
         case .placeShards(let placement):
             guard shards == nil || shards?.count == placement.count else { return }
-            noteLeft(shards, for: placement, mutant)
+            noteLeft(shards, for: placement)
             shards = placement
         case .placeTransactionShards(var placement):
             if let known = transactionShards { placement.founders = known.founders }
             guard transactionShards == nil || transactionShards?.count == placement.count else { return }
-            noteLeft(transactionShards, for: placement, mutant)
+            noteLeft(transactionShards, for: placement)
             transactionShards = placement
         case .createTopic(let topic):
             insert(topic)
@@ -72,9 +72,9 @@ extension MetadataImage {
         }
     }
 
-    private mutating func noteLeft(_ former: ShardPlacement?, for placement: ShardPlacement, _ mutant: Mutant?) {
+    private mutating func noteLeft(_ former: ShardPlacement?, for placement: ShardPlacement) {
         // Checkpoints at lower levels lack this field, so a node that started from one would diverge from the others.
-        guard featureLevel >= FeatureLevel.users || mutant == .formerCoordinatorsTrackedEarly else { return }
+        guard featureLevel >= FeatureLevel.users else { return }
         let left = (former?.replicas ?? []).filter { !placement.replicas.contains($0) }
         if !left.isEmpty { coordinatorsLeft[placement.first, default: []].formUnion(left) }
     }

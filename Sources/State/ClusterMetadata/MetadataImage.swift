@@ -6,7 +6,7 @@ package import KafkaProtocol
 package import Quotas
 
 /// The cluster's metadata: the state that results from the metadata log, rebuilt from a checkpoint and the entries after it. Only
-/// ``replay(_:mutant:)`` changes it. Copies share structure, so every change publishes a copy to all cores.
+/// ``replay(_:)`` changes it. Copies share structure, so every change publishes a copy to all cores.
 package struct MetadataImage: Sendable {
     /// Zero until the cluster is bootstrapped.
     package internal(set) var clusterID = KafkaUUID.zero

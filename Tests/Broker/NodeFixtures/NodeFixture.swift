@@ -20,8 +20,6 @@ package final class NodeFixture {
     private let limits: Limits
     private let partitions: Int32
     private let features: ClosedRange<FeatureLevel>
-    /// A known fault to switch on at the next restart.
-    package var mutant: Mutant?
     /// Changes the configuration at each restart.
     package var reconfigure: (inout NodeConfiguration) -> Void = { _ in }
 
@@ -77,7 +75,6 @@ package final class NodeFixture {
     package func restart(over befall: (SimulatedDisk) throws -> SimulatedDisk = { $0 }, opened: () throws -> Void = {}) throws {
         environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now)
         var configuration = Self.configuration(limits, features)
-        configuration.mutant = mutant
         reconfigure(&configuration)
         node = try Node(configuration, environment: environment)
         try begin(opened)

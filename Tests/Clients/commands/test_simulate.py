@@ -44,6 +44,13 @@ def test_a_mutant_that_no_seed_catches_is_a_failure(flags):
     assert status == 4 and lines[-1] == "No seed caught the mutant movedReplicaKept. Try more seeds."
 
 
+@pytest.mark.parametrize("flags", [(), ("--keep-going",)])
+def test_a_retired_mutant_is_a_failure_that_names_its_tests(flags: tuple[str, ...]) -> None:
+    status, lines = simulate("--mutant", "snapshotOutrun", *flags)
+    assert status == 4 and len(lines) == 1
+    assert "snapshotOutrun is retired" in lines[0] and "CatchUpTests" in lines[0]
+
+
 def test_a_seed_is_the_same_story_in_every_process():
     runs = [simulate("--seeds", "1..12", "--hashes") for _ in range(2)]
     assert [status for status, _ in runs] == [0, 0]

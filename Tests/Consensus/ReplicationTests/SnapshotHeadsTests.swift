@@ -12,10 +12,10 @@ import Testing
         return SnapshotMark(index: LogIndex(index), term: Term(1), configuration: members)
     }
 
-    private static func heads(max: Int, mutant: Mutant? = nil) -> SnapshotHeads {
+    private static func heads(max: Int) -> SnapshotHeads {
         var limits = SnapshotLimits()
         (limits.headsMax, limits.pieceBytesMax) = (max, 4)
-        return SnapshotHeads(limits, mutant: mutant)
+        return SnapshotHeads(limits)
     }
 
     /// What a member does that gets the head of a group: asks for its next part, or for the first again when it is gone.
@@ -45,10 +45,10 @@ import Testing
         }
     }
 
-    /// With the mutant the followers evict each other's heads, and none ever finishes.
-    @Test(arguments: 1...4, [nil, Mutant.fetchedHeadEvicted])
-    func everyFollowerGetsACompleteHeadHoweverFewAreKept(max: Int, mutant: Mutant?) {
-        var heads = Self.heads(max: max, mutant: mutant)
+    /// There are more followers than places. If they evicted each other's heads, none would ever finish.
+    @Test(arguments: 1...4)
+    func everyFollowerGetsACompleteHeadHoweverFewAreKept(max: Int) {
+        var heads = Self.heads(max: max)
         var fetchers = (1...6 as ClosedRange<UInt64>).map { Fetcher(group: RaftGroupID($0)) }
         var now = Instant.origin
         for _ in 0..<100 {
@@ -58,7 +58,7 @@ import Testing
             }
         }
         let unfinished = fetchers.filter { !$0.isDone }.map(\.group)
-        #expect(unfinished == (mutant == nil ? [] : fetchers.map(\.group)))
+        #expect(unfinished.isEmpty)
     }
 
     @Test func aHeadWhoseFetcherIsGoneMakesPlace() {

@@ -36,14 +36,12 @@ import Testing
     }
 
     /// A leader with `count` numbers, and a new node it has as a learner.
-    private func pair(_ count: Int, limits: Limits = limits(), seed: UInt64 = 1, mutant: Mutant? = nil) throws -> (
-        leader: TestNode, new: TestNode
-    ) {
+    private func pair(_ count: Int, limits: Limits = limits(), seed: UInt64 = 1) throws -> (leader: TestNode, new: TestNode) {
         let first = Configuration(voters: [VoterID(node: NodeID(1), directory: 1)])
         let leader = try TestNode(1, first: first, limits: limits, seed: seed)
         for _ in 0..<5 { leader.turn() }
         try propose(count, at: leader)
-        let new = try TestNode(2, first: Configuration(voters: []), limits: limits, seed: seed + 1, mutant: mutant)
+        let new = try TestNode(2, first: Configuration(voters: []), limits: limits, seed: seed + 1)
         let replica = try #require(leader.replica)
         _ = try replica.raft.proposeConfiguration(voters: [leader.id], learners: [new.id])
         leader.core?.markDirty(replica)
@@ -132,9 +130,8 @@ import Testing
 
     /// The source keeps a head for as long as it is requested. A follower that requested it again after its records were deleted would
     /// never get further.
-    @Test(arguments: [nil, Mutant.staleHeadRequestedAgain])
-    func aHeadWhoseRecordsAreGoneIsNotAskedForAgain(mutant: Mutant?) throws {
-        let (leader, new) = try pair(100, mutant: mutant)
+    @Test func aHeadWhoseRecordsAreGoneIsNotAskedForAgain() throws {
+        let (leader, new) = try pair(100)
         new.machine.needsRecords = true
         var asked: [LogIndex] = []
         var given: [LogIndex] = []
@@ -151,15 +148,14 @@ import Testing
             return given.count >= 5
         }
         #expect(given.count >= 5)
-        #expect(zip(given, given.dropFirst()).allSatisfy { $0 < $1 } == (mutant == nil))
-        #expect(zip(given, asked.dropFirst()).allSatisfy { $0 < $1 } == (mutant == nil))
+        #expect(zip(given, given.dropFirst()).allSatisfy { $0 < $1 })
+        #expect(zip(given, asked.dropFirst()).allSatisfy { $0 < $1 })
     }
 
     /// After a power loss the source may lack records that its own head listed, and may be unable to commit them again without this
     /// follower.
-    @Test(arguments: [nil, Mutant.lostSnapshotRecordsAwaited])
-    func aFollowerStartsOverWhenItsSourceHasLostTheRecords(mutant: Mutant?) throws {
-        let (leader, new) = try pair(10, mutant: mutant)
+    @Test func aFollowerStartsOverWhenItsSourceHasLostTheRecords() throws {
+        let (leader, new) = try pair(10)
         leader.machine.hasLostRecords = true
         new.machine.needsRecords = true
         run([leader, new], turns: 500, until: { new.replica?.fetch?.intake != nil })
@@ -167,15 +163,14 @@ import Testing
         // The next head is complete without records.
         new.machine.needsRecords = false
         run([leader, new], turns: 1000, until: { new.machine.numbers.count == 10 })
-        #expect(new.machine.numbers == (mutant == nil ? Array(0..<10) : []))
+        #expect(new.machine.numbers == Array(0..<10))
     }
 
     /// One snapshot is fetched at a time. Two groups are written so quickly that each needs a new snapshot as soon as it has installed one.
-    @Test(arguments: [nil, Mutant.snapshotsFetchedByGroupID])
-    func busyGroupsDoNotStarveAnotherGroupsSnapshot(mutant: Mutant?) throws {
+    @Test func busyGroupsDoNotStarveAnotherGroupsSnapshot() throws {
         var limits = Self.limits()
         limits.snapshots.fetchesMax = 1
-        let (leader, new) = try pair(100, limits: limits, mutant: mutant)
+        let (leader, new) = try pair(100, limits: limits)
         // Their ids are lower than that of the idle group.
         let groups = [RaftGroupID(5), RaftGroupID(6)]
         let busy = try groups.map { try #require(try leader.add($0).replica) }
@@ -194,7 +189,7 @@ import Testing
             for (index, copy) in copies.enumerated() { sizes[index].insert(copy.numbers.count) }
         }
         try #require(sizes.allSatisfy { $0.count > 2 }, "each busy group has installed several snapshots")
-        #expect(new.machine.numbers.count == (mutant == nil ? 100 : 0))
+        #expect(new.machine.numbers.count == 100)
     }
 
     /// Whoever gives records serves clients beside it.

@@ -30,9 +30,9 @@ final class TestTransactions {
     var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: FeatureLevel = FeatureLevel.carriedParticipants.lowerBound, mutant: Mutant? = nil, bytesMax: Int = .max) {
+    init(level: FeatureLevel = FeatureLevel.carriedParticipants.lowerBound, bytesMax: Int = .max) {
         logic = Transactions(
-            settings: TransactionSettings(), producerIDs: producerIDs, mutant: mutant, memory: ShardMemory(bytesMax: bytesMax))
+            settings: TransactionSettings(), producerIDs: producerIDs, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level
         logic.lead(committed, at: now, in: Cluster())
     }
@@ -81,7 +81,7 @@ final class TestTransactions {
     /// Another node takes over, with what a checkpoint holds.
     func changeLeader() {
         logic.resign(.outcomeUnknown)
-        logic = Transactions(settings: logic.settings, producerIDs: producerIDs, mutant: logic.mutant, memory: logic.memory)
+        logic = Transactions(settings: logic.settings, producerIDs: producerIDs, memory: logic.memory)
         var writer = EntryWriter(featureLevel: level)
         committed.encode(into: &writer)
         var reader = EntryReader(writer.buffer)

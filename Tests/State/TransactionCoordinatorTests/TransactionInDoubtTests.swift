@@ -8,11 +8,9 @@ import Testing
 /// A new coordinator does not know whether a transaction has begun with the partitions of the previous one.
 @Suite struct TransactionInDoubtTests {
     /// The coordinator verifies a write, and the batch is delayed. The partition has no records yet, but the transaction must still get a
-    /// marker there. The mutant puts the bug back: the coordinator forgets the transaction, and a later transaction's marker would end
-    /// those records.
-    @Test(arguments: [nil, Mutant.transactionStaysInDoubt])
-    func aTransactionIsOpenOnceTheCoordinatorHasVerifiedAWrite(mutant: Mutant?) throws {
-        let host = TestTransactions(mutant: mutant)
+    /// marker there. If the coordinator forgot the transaction, a later transaction's marker would end those records.
+    @Test func aTransactionIsOpenOnceTheCoordinatorHasVerifiedAWrite() throws {
+        let host = TestTransactions()
         let first = try #require(host.initialize(timeout: 500)).get()
         try #require(host.join(first, [5000]) == .none)
         let second = try #require(host.end(first, commits: true, raisesEpoch: true)).get()
@@ -25,6 +23,6 @@ import Testing
         try #require(try verified?.get().get() == OpenTransaction(number: 2, participants: [RaftGroupID(5000)]))
         host.advance(.seconds(10))
         let isAborted = host.told.contains { $0.serial == 2 && !$0.commits && $0.participants == [RaftGroupID(5000)] }
-        #expect(isAborted == (mutant == nil))
+        #expect(isAborted)
     }
 }

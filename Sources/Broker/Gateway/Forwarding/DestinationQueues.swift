@@ -23,8 +23,6 @@ final class DestinationQueues {
     private enum Key: Hashable, Comparable {
         case group(RaftGroupID)
         case node(NodeID)
-        /// Only with ``Mutant/forwardedBatchOvertakes``.
-        case unordered(RaftGroupID, request: UInt64)
     }
 
     private final class Queue {
@@ -89,8 +87,6 @@ final class DestinationQueues {
 
     private func key(of destination: Destination) -> Key {
         switch destination {
-        case .partition(let partition) where forwarder.localNode.mutant == .forwardedBatchOvertakes:
-            .unordered(partition.group, request: lastNumber)
         case .partition(let partition): .group(partition.group)
         case .shard(let shard): .group(shard)
         case .node(let node): .node(node)

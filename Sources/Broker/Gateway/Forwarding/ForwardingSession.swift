@@ -34,8 +34,7 @@ final class ForwardingSession {
 
     /// Whether the node has been paused since the client connected.
     var wasPaused: Bool {
-        forwarder.localNode.mutant != .forwardedAfterPause
-            && forwarder.pauses.wasPaused(since: connection.establishedAt, at: forwarder.runtime.environment.clock.now)
+        forwarder.pauses.wasPaused(since: connection.establishedAt, at: forwarder.runtime.environment.clock.now)
     }
 
     // MARK: - Channels

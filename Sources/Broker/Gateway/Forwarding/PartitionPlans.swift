@@ -41,7 +41,7 @@ struct PartitionPlans {
             failure: { index, code in .with { ($0.index, $0.errorCode, $0.baseOffset) = (index, code, -1) } },
             place: { key, data in
                 let isIdempotent = data.records?.buffer.map(Self.isIdempotent) ?? false
-                return (destination(key), isIdempotent ? .always : localNode.mutant == .forwardedBatchRepeated ? .inOrder : .ifRejected)
+                return (destination(key), isIdempotent ? .always : .ifRejected)
             })
         // librdkafka takes NOT_LEADER_OR_FOLLOWER for proof that the batch was not written, and resends it even with retries=0.
         plan.codeInDoubt = .requestTimedOut

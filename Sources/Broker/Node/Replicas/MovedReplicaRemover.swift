@@ -20,10 +20,9 @@ final class MovedReplicaRemover {
     func removeUnneeded(_ image: MetadataImage) -> Bool {
         guard leftovers.hasSearched else { return true }
         let id = context.nodeID
-        let isHasty = context.node.configuration.mutant == .replicaDeletedDuringReassignment
         var removed: [RaftGroupID] = []
         var suspects: [MemberReport] = []
-        let surplus = surplus(keeping: isHasty ? image.groups(on: id) : image.groupsKept(by: id))
+        let surplus = surplus(keeping: image.groupsKept(by: id))
         for group in surplus {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
@@ -31,7 +30,7 @@ final class MovedReplicaRemover {
             // The metadata proves the end of a reassignment only for a partition. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.hasCaughtUp && isIgnored
             let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false
-            if wasRemovedWhileDown || (isDispensable && (knowsOfRemoval || isHasty)) {
+            if wasRemovedWhileDown || (isDispensable && knowsOfRemoval) {
                 removed.append(group)
             } else {
                 suspects.append(replica)

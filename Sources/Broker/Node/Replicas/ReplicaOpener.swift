@@ -29,8 +29,7 @@ final class ReplicaOpener {
 
     /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
     func isHere(_ group: RaftGroupID, _ replicas: [NodeID]) -> Bool {
-        replicas.contains(context.nodeID)
-            || unopened.contains(group) && context.node.configuration.mutant != .reassignedReplicaNotOpened
+        replicas.contains(context.nodeID) || unopened.contains(group)
     }
 
     // MARK: - Postponing
@@ -71,7 +70,7 @@ final class ReplicaOpener {
         let (history, hasLostCheckpoint) = (context.node.history, journaled.released.index > mark.index)
         if hasLostCheckpoint { try history.noteLostCheckpoint(of: group, in: directory, last: journaled.last) }
         let continues = journaled.term(at: mark.index) == mark.term
-        if !continues, mark.index > .zero, context.node.configuration.mutant != .checkpointNameNotSynced {
+        if !continues, mark.index > .zero {
             // The journal will restart after the mark, so the checkpoint must be durable. The process may have died before it synced the
             // checkpoint's directory.
             do throws(DiskError) { try context.environment.disk.syncPath(directory) } catch { throw .disk(error) }

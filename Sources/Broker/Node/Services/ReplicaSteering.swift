@@ -119,9 +119,7 @@ final class ReplicaSteering: CoreService {
     }
 
     private var hasTakenOverDegradedGroup: Bool {
-        guard !context.replication.newlyLed.isEmpty, context.node.configuration.mutant != .takeoverHidesLaggingReplicas else {
-            return false
-        }
+        guard !context.replication.newlyLed.isEmpty else { return false }
         let reported = context.liveCluster.sync
         return context.replication.newlyLed.contains { group in
             // An unclean election leaves one voter.

@@ -11,7 +11,6 @@ struct JournalWriter: Sendable {
     private(set) var index: JournalIndex
     private(set) var statistics = JournalStatistics()
     private(set) var erasure: ErasureRound
-    private let mutant: Mutant?
 
     private var segment: UInt64
     private var file: any DiskFile
@@ -44,8 +43,7 @@ struct JournalWriter: Sendable {
     }
 
     /// Prepares a recovered journal for writing: syncs its tail, turns unused files into spares, and opens a segment.
-    init(_ recovery: JournalRecovery, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil) throws(JournalError) {
-        self.mutant = mutant
+    init(_ recovery: JournalRecovery, limits: JournalLimits, random: SeededRandom) throws(JournalError) {
         erasure = ErasureRound(hasFiles: recovery.tail != nil)
         disk = recovery.disk
         directory = recovery.directory
@@ -282,7 +280,7 @@ struct JournalWriter: Sendable {
             let path = directory + "/" + SegmentName.segment(number)
             index.forgetOldestSegment()
             let spare = directory + "/" + SegmentName.spare(number)
-            let isReusable = !erasure.deletes(number) || mutant == .erasedJournalFileRecycled
+            let isReusable = !erasure.deletes(number)
             if isReusable, spares.count < limits.spareSegmentsMax, !spares.contains(spare), try hasSegmentSize(path) {
                 try disk.rename(path, to: spare)
                 spares.append(spare)

@@ -46,7 +46,7 @@ extension RaftGroup {
     mutating func receivePreVote(_ message: RaftMessage, last: LogPosition) {
         // The sender has lost contact with the leader. A removed member may keep sending pre-votes, and must not wake the group.
         if isQuiescent && membership.current.isMember(message.from) { wake() }
-        let isLeased = hasLease(against: mutant == .leaseHeldAgainstLeader ? id : message.from)
+        let isLeased = hasLease(against: message.from)
         let grant = message.term > term && !isLeased && last.isAtLeastAsUpToDate(as: votingPosition)
         belated = message.term > term && isLeased ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
         // A rejection carries our term, so that a stale candidate learns it.

@@ -12,7 +12,7 @@ extension RaftGroup {
             if mayCampaign { return startCampaign() }
             leader = nil
             restartElectionTimer()
-            if mutant != .learnerNeverAsksForLeader { askForLeader() }
+            askForLeader()
         }
     }
 

@@ -24,7 +24,6 @@ public struct LeaderChoice {
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
     /// - Parameter number: counts the calls.
     public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {
-        guard core.mutant != .slowDiskKeepsLeadership else { return }
         let (before, own) = (core.ranking.sick, core.voter.node)
         var sick: [NodeID: LeaderRank] = [:]
         for node in disks.slow { sick[node] = .slowDisk }
@@ -80,7 +79,7 @@ public struct LeaderChoice {
         guard let leader = replica.raft.leader else {
             // The transfer from the sick node can overtake its report. A campaign now would depose the member that this one has just voted
             // for.
-            if hasVotedForHealthyPeer(replica), core.mutant != .slowDiskDelaysElection { return }
+            if hasVotedForHealthyPeer(replica) { return }
             // The sick node may be a candidate whose vote never reaches its disk.
             if configuration.voters.contains(where: { core.ranking.sick[$0.node] != nil }) { core.elect(replica) }
             return

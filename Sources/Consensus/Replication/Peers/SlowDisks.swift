@@ -20,7 +20,7 @@ public struct SlowDisks: Equatable, Sendable {
         case .snapshotOffer: return isStalled
         // Its vote could not follow. A candidate that cannot win would raise the term again and again, and restart the others' election
         // timers.
-        case .preVote: return isStalled && replica.raft.role != .leader && replica.core.mutant != .slowDiskDelaysElection
+        case .preVote: return isStalled && replica.raft.role != .leader
         case .append(let append) where replica.group == .metadata:
             let end = append.entries.last.map(\.position) ?? append.previous
             return isStalled && end == replica.raft.last && append.commit <= replica.raft.commit

@@ -84,7 +84,7 @@ extension ReplicationCore {
         guard wantsFetchRound || fetchDue.map({ $0 <= now }) ?? false else { return }
         wantsFetchRound = false
         // Assign slots in order of arrival. Otherwise groups that need one snapshot after another would starve the others.
-        func rank(_ replica: Replica) -> UInt64 { mutant == .snapshotsFetchedByGroupID ? replica.group.rawValue : replica.fetch?.turn ?? 0 }
+        func rank(_ replica: Replica) -> UInt64 { replica.fetch?.turn ?? 0 }
         for replica in fetching.values.sorted(by: { rank($0) < rank($1) }) {
             guard let fetch = replica.fetch else { continue }
             if let due = fetch.due, due <= now { overdue(replica, at: now) } else if !fetch.isActive { proceed(replica, at: now) }
@@ -178,14 +178,14 @@ extension ReplicationCore {
             takeRecords(bytes, from: from, into: intake, of: replica, at: now)
         case (.gone, _):
             // The head's records were deleted. Require a newer head: the old one would fail again, and each request keeps it cached.
-            if case .records(let intake) = fetch.phase, mutant != .staleHeadRequestedAgain {
+            if case .records(let intake) = fetch.phase {
                 replica.fetch?.wanted = max(fetch.wanted, intake.mark.index.next)
             }
             replica.fetch?.previous = fetch.intake
             replica.fetch?.phase = .head(nil)
             again(replica, at: now)
         case (.behind, .records):
-            replica.fetch?.isSourceBehind = mutant != .lostSnapshotRecordsAwaited
+            replica.fetch?.isSourceBehind = true
             again(replica, at: now)
         default: again(replica, at: now)
         }

@@ -21,10 +21,8 @@ struct SnapshotHeads {
     private let partBytesMax: Int
     /// A head that has not been requested for this long is dropped.
     private let idleMax: Duration
-    private let mutant: Mutant?
 
-    init(_ limits: SnapshotLimits, mutant: Mutant? = nil) {
-        self.mutant = mutant
+    init(_ limits: SnapshotLimits) {
         countMax = max(1, limits.headsMax)
         partBytesMax = max(1, limits.pieceBytesMax)
         idleMax = limits.answerMax * Double(max(1, limits.attemptsMax))
@@ -58,7 +56,7 @@ struct SnapshotHeads {
     /// Makes room for another head, by evicting the least recently used one that is not being fetched. Returns false if there is none.
     mutating func makePlace() -> Bool {
         guard heads.count >= countMax else { return true }
-        let free = heads.indices.filter { !heads[$0].isBeingFetched || mutant == .fetchedHeadEvicted }
+        let free = heads.indices.filter { !heads[$0].isBeingFetched }
         guard let oldest = free.min(by: { heads[$0].used < heads[$1].used }) else { return false }
         heads.remove(at: oldest)
         return true

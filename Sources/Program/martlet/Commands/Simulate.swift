@@ -61,12 +61,7 @@ struct Simulate: ParsableCommand {
         if keepGoing, !inProcess { return try runPastFailures() }
         guard inProcess else { return try SimulationProcess.run(Array(CommandLine.arguments.dropFirst())) }
         let range = try parseSeeds()
-        let fault = try mutant.map { name in
-            guard let known = Mutant(rawValue: name) else {
-                throw ValidationError("unknown mutant \(name); known: \(Mutant.allCases.map(\.rawValue).joined(separator: ", "))")
-            }
-            return known
-        }
+        let fault = try mutant.map(Self.parseMutant)
         let start = ContinuousClock.now
         let time = minutes.map { Duration.seconds($0 * 60) }
         var seed = range.lowerBound
@@ -170,6 +165,15 @@ struct Simulate: ParsableCommand {
             }
         }
         if survivors > 0 { throw ExitCode.failure }
+    }
+
+    private static func parseMutant(_ name: String) throws -> Mutant {
+        if let known = Mutant(rawValue: name) { return known }
+        guard let suite = RetiredMutants.suite(replacing: name) else {
+            throw ValidationError("unknown mutant \(name); known: \(Mutant.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        print("The mutant \(name) is retired, so no seed was run. The scripted tests in \(suite) cover its bug.")
+        throw notCaught
     }
 
     private func parseSeeds() throws -> ClosedRange<UInt64> {

@@ -24,9 +24,6 @@ extension SimulatedWorld {
         case .toNode(let key, let number, let bytes):
             withSocket(number, of: key, event) { socket in socket.receive(bytes, at: nodes[key.node].clock.now) }
         case .hungUp(let key, let number):
-            if mutant == .disconnectLostWhilePaused, nodes[key.node].pausedUntil > queue.now {
-                nodes[key.node].alive?.sockets[number] = nil
-            }
             withSocket(number, of: key, event) { socket in
                 socket.connection?.closedByPeer()
                 nodes[key.node].alive?.sockets[number] = nil

@@ -165,7 +165,7 @@ final class SimulatedWorld {
     /// Whether a partition's deletion is committed. A node that starts from older metadata recreates the partition, empty, until it replays
     /// the deletion. Such a replica does not match the Raft group's history.
     func isDeleted(_ group: RaftGroupID) -> Bool {
-        group != .metadata && committed(.metadata).deletedGroups.contains(group) && mutant != .deletedPartitionChecked
+        group != .metadata && committed(.metadata).deletedGroups.contains(group)
     }
 
     /// Whether this incarnation of a node is still running.

@@ -114,7 +114,7 @@ package final class MetadataMachine: StateMachine {
                 let command = try MetadataCommand(decoding: entry.payload)
                 delta.note(command, before: image)
                 delegation.sees(entry.payload, at: image.version)
-                image.replay(command, mutant: mutant)
+                image.replay(command)
                 noteAccessChange(command, index: entry.index, at: now)
             } catch {
                 environment.crash("metadata entry \(entry.index): \(error)")

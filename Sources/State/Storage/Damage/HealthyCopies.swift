@@ -21,7 +21,7 @@ struct HealthyCopies {
     ///   - first: the replica to try first.
     ///   - done: called on this core.
     func fetch(_ offsets: Range<Int64>, bytesMax: Int, first: NodeID?, done: @escaping (Outcome) -> Void) {
-        let cleaned = offsets.lowerBound < partition.cleanedUpTo && partition.mutant != .repairRevivesRecords ? partition.cleanedUpTo : 0
+        let cleaned = offsets.lowerBound < partition.cleanedUpTo ? partition.cleanedUpTo : 0
         let configuration = partition.replica.configuration
         let others = Set((configuration.voters + configuration.outgoing + configuration.learners).map(\.node))
             .subtracting([partition.replica.node]).sorted()

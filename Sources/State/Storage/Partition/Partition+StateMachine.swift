@@ -20,7 +20,7 @@ extension Partition: StateMachine {
                 guard flush(&batches, upTo: position, &applied) else { return applied }
                 state.log.beginEpoch(entry.term.leaderEpoch)
                 // The entry counts as applied even if the batches after it find the disk full.
-                if state.mutant != .epochEntryNotCounted { applied = position + 1 }
+                applied = position + 1
                 continue
             }
             guard let content = PartitionEntry(decoding: entry.payload) else {
@@ -95,7 +95,7 @@ extension Partition: StateMachine {
 
     private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
         // Each leader logs an empty entry before it accepts records, so the first leader has applied exactly one.
-        let hadLeader = state.mutant == .emptyPartitionAcceptsAnySequence ? state.log.endOffset > 0 : replica.applied > LogIndex(1)
+        let hadLeader = replica.applied > LogIndex(1)
         let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
         return PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
     }

@@ -54,7 +54,7 @@ extension Transactions {
         recoveryFence.fenceIfRestored(&decision)
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // The caller is about to write, so a transaction in doubt has certainly begun.
-            if next[name] != nil, mutant != .transactionStaysInDoubt { begin(name, known, at: decision) }
+            if next[name] != nil { begin(name, known, at: decision) }
             return known.endedAs != nil && next[name] == nil ? .failure(.concurrentTransactions) : .success(open(name, known))
         }
         decision.answer(reply, answer)

@@ -6,9 +6,9 @@ import Testing
 extension SingleAddressTests {
     enum LateRequest: CaseIterable { case readBeforePause, sentDuringPause, connectedDuringPause }
 
-    @Test(arguments: LateRequest.allCases, [nil, Mutant.forwardedAfterPause])
-    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(late: LateRequest, mutant: Mutant?) throws {
-        let nodes = try SingleAddressCluster(mutant: mutant)
+    @Test(arguments: LateRequest.allCases)
+    func aNodeThatWasPausedDoesNotForwardWhatItsClientHasRepeatedElsewhere(late: LateRequest) throws {
+        let nodes = try SingleAddressCluster()
         let (coordinator, entry) = try nodes.roles(ofGroups: true)
         var client = try nodes.connect(to: entry)
         #expect(try client.send(OffsetCommitRequest.wide(at: 1), version: 8).topics[0].partitions[0].errorCode == .none)
@@ -28,11 +28,11 @@ extension SingleAddressTests {
             try client.submit(OffsetCommitRequest.wide(at: 2), version: 8)
         }
         try nodes.cluster.advance(by: .seconds(4))
-        #expect(client.output.closes.isEmpty == (mutant != nil))
+        #expect(!client.output.closes.isEmpty)
         let offsets = OffsetFetchRequest.with {
             ($0.groupId, $0.topics) = ("g", [.with { ($0.name, $0.partitionIndexes) = ("wide", [0]) }])
         }
         let committed = try later.send(offsets, version: 7).topics[0].partitions[0].committedOffset
-        #expect(committed == (mutant == nil ? 3 : 2))
+        #expect(committed == 3)
     }
 }

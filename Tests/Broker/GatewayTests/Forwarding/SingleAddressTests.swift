@@ -172,23 +172,24 @@ extension FetchResponse {
         #expect(try client.send(both, version: 12).codes == [.none, .notLeaderOrFollower])
     }
 
-    @Test(arguments: [nil, Mutant.forwardedBatchOvertakes])
-    func pipelinedBatchesKeepTheirOrderThroughAnElection(mutant: Mutant?) throws {
-        let nodes = try SingleAddressCluster(mutant: mutant)
+    @Test func pipelinedBatchesKeepTheirOrderThroughAnElection() throws {
+        let nodes = try SingleAddressCluster()
         let (leader, entry) = try nodes.roles()
         let client = try nodes.connect(to: entry)
         try nodes.cluster.stop(leader)
         let first = try client.submit(try produce("wide"), version: 11)
         nodes.cluster.settle()
+        let end = try nodes.connect(to: entry).send(latest("wide"), version: 7).topics[0].partitions[0].offset
+        try #require(end == 0, "a new leader serves, and the first batch still waits for its retry")
         let second = try client.submit(try produce("wide"), version: 11)
         let offsets = try client.receive(first).offsets + client.receive(second).offsets
-        #expect(offsets == (mutant == nil ? [0, 1] : [1, 0]))
+        #expect(offsets == [0, 1])
     }
 
     /// The leader dies after its followers have got the batch, and before it responds.
-    @Test(arguments: [(nil, false), (nil, true), (.forwardedBatchRepeated, false)] as [(Mutant?, Bool)])
-    func aBatchWithAnUnknownOutcomeIsRetriedOnlyIfItIsIdempotent(mutant: Mutant?, isIdempotent: Bool) throws {
-        let nodes = try SingleAddressCluster(mutant: mutant)
+    @Test(arguments: [false, true])
+    func aBatchWithAnUnknownOutcomeIsRetriedOnlyIfItIsIdempotent(isIdempotent: Bool) throws {
+        let nodes = try SingleAddressCluster()
         let (leader, entry) = try nodes.roles()
         let client = try nodes.connect(to: entry)
         _ = try client.send(latest("wide"), version: 7)
@@ -200,8 +201,8 @@ extension FetchResponse {
         nodes.cluster.isolated = [leader]
         try nodes.cluster.stop(leader)
         let response = try client.receive(pending)
-        #expect(response.codes == [isIdempotent || mutant != nil ? .none : .requestTimedOut])
-        #expect(try client.send(latest("wide"), version: 7).topics[0].partitions[0].offset == (mutant == nil ? 1 : 2))
+        #expect(response.codes == [isIdempotent ? .none : .requestTimedOut])
+        #expect(try client.send(latest("wide"), version: 7).topics[0].partitions[0].offset == 1)
     }
 
     @Test func aBatchWithoutAcknowledgementOutlivesItsConnectionAndHoldsMemoryOnBothNodes() throws {
@@ -278,9 +279,8 @@ extension FetchResponse {
         #expect(client.hasResponse && !client.connection.isOpen)
     }
 
-    @Test(arguments: [nil, Mutant.forwardedPrincipalLost])
-    func theServingNodeAuthorizesTheClientsOwnPrincipalAndAddress(mutant: Mutant?) throws {
-        let nodes = try SingleAddressCluster(mutant: mutant, hasACLs: true)
+    @Test func theServingNodeAuthorizesTheClientsOwnPrincipalAndAddress() throws {
+        let nodes = try SingleAddressCluster(hasACLs: true)
         let acl = CreateAclsRequest.AclCreation.with {
             ($0.resourceType, $0.resourceName, $0.resourcePatternType) = (2, "narrow", 3)
             ($0.principal, $0.host, $0.operation, $0.permissionType) = ("User:alice", "192.0.2.1", 4, 3)
@@ -291,7 +291,7 @@ extension FetchResponse {
             try ClusterConnection(to: 1, of: nodes.cluster, as: Principal(name: name), from: remote)
                 .send(try produce("narrow", [1]), version: 11).codes
         }
-        #expect(codes == (mutant == nil ? [.none, .topicAuthorizationFailed, .topicAuthorizationFailed] : [.none, .none, .none]))
+        #expect(codes == [.none, .topicAuthorizationFailed, .topicAuthorizationFailed])
     }
 
     @Test func onlyTheEntryNodeChargesQuotas() throws {

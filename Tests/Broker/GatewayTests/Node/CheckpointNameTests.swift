@@ -4,11 +4,12 @@ import Node
 import NodeFixtures
 import Raft
 import RecordLog
+import Replication
 import Simulator
 import Testing
 
 /// A node that was killed while it installed a snapshot finds the checkpoint at its next start, although the file's directory entry may not
-/// be durable yet. It must sync that entry before it truncates the journal. The mutant does not, and cannot start after a power loss.
+/// be durable yet. It must sync that entry before it truncates the journal, or it cannot start after a power loss.
 @Suite struct CheckpointNameTests {
     private static let ahead = AppliedPosition(index: 1000, term: 7)
 
@@ -19,22 +20,14 @@ import Testing
         return (disk.kill(), isWhole)
     }
 
-    private func check(_ mutant: Mutant?, _ body: (SimulatedDisk) -> Bool) throws {
-        // The seed decides which unsynced changes survive the power loss.
-        let failures = try (1...2).flatMap { try failedStarts(seed: $0, mutant, body) }
-        #expect(failures.isEmpty == (mutant == nil))
-        #expect(failures.allSatisfy { $0.contains("journal") })
-    }
-
-    /// For every place where the process can be killed: the node starts, the power goes, and the node starts again.
-    /// - Returns: the errors of those last starts.
-    private func failedStarts(seed: UInt64, _ mutant: Mutant?, _ body: (SimulatedDisk) -> Bool) throws -> [String] {
+    /// For every place where the process can be killed: the node starts, loses power, and must start again.
+    /// - Parameter seed: decides which unsynced changes survive the power loss.
+    private func check(_ group: RaftGroupID, seed: UInt64, _ body: (SimulatedDisk) -> Bool) throws {
         var limits = Limits()
         limits.groups.shards = 1
-        var failures: [String] = []
+        var startedFromUnfinishedWrite = false
         for cut in 0..<30 {
             let fixture = try NodeFixture(partitions: 1, limits: limits, disk: SimulatedDisk(seed: seed &* 100 &+ UInt64(cut)))
-            fixture.mutant = mutant
             fixture.node.checkpointAll {}
             fixture.settle()
             var isWhole = false
@@ -43,16 +36,17 @@ import Testing
                 isWhole = whole
                 return next
             }
-            do { try fixture.restart() } catch { failures.append("\(error)") }
-            if isWhole { return failures }
+            let applied = try #require(fixture.cores.compactMap { $0.replication.replica(group) }.first).applied
+            if !isWhole, applied.rawValue >= Self.ahead.index { startedFromUnfinishedWrite = true }
+            try fixture.restart()
+            if isWhole { return #expect(startedFromUnfinishedWrite) }
         }
         Issue.record("nothing takes thirty changes")
-        return failures
     }
 
-    @Test(arguments: [nil, Mutant.checkpointNameNotSynced])
-    func theJournalBeginsAfterAnImageOnlyWhenItsNameIsDurable(mutant: Mutant?) throws {
-        try check(mutant) { disk in
+    @Test(arguments: [1, 2] as [UInt64])
+    func theJournalBeginsAfterAnImageOnlyWhenItsNameIsDurable(seed: UInt64) throws {
+        try check(.metadata, seed: seed) { disk in
             do {
                 guard var found = try MetadataCheckpoint.read(from: disk, directory: "metadata") else { return false }
                 found.mark.index = LogIndex(Self.ahead.index)
@@ -63,10 +57,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [nil, Mutant.checkpointNameNotSynced])
-    func theJournalBeginsAfterAManifestOnlyWhenItsNameIsDurable(mutant: Mutant?) throws {
+    @Test(arguments: [1, 2] as [UInt64])
+    func theJournalBeginsAfterAManifestOnlyWhenItsNameIsDurable(seed: UInt64) throws {
         let directory = "partitions/\(RaftGroupID.firstPartition)"
-        try check(mutant) { disk in
+        try check(.firstPartition, seed: seed) { disk in
             do {
                 let opened = try PartitionLog.open(disk, directory: directory, configuration: LogConfiguration())
                 let job = try opened.log.beginCheckpoint(applied: Self.ahead, ownerState: opened.ownerState)

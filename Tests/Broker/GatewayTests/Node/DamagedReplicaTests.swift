@@ -171,10 +171,8 @@ private final class DamagedPartition: PartitionScript {
     }
 
     /// Node 1 has compacted the first value of "a" away, and will not look for that key again. Node 2 has not compacted.
-    @Test(arguments: [nil, Mutant.repairRevivesRecords])
-    func aRepairDoesNotBringBackWhatCompactionRemoved(mutant: Mutant?) throws {
+    @Test func aRepairDoesNotBringBackWhatCompactionRemoved() throws {
         let script = try DamagedPartition(on: [1, 2], policy: "compact") {
-            $0.mutant = mutant
             if $0.id == NodeID(2) { $0.settings["log.cleaner.enable"] = "false" }
         }
         try script.write("c", "replaced")
@@ -183,7 +181,7 @@ private final class DamagedPartition: PartitionScript {
         try script.disk(of: 1).open(try script.files(".log", on: 1)[0], .readWrite).truncate(to: 10)
         _ = try script.read(0, on: 1)
         try script.cluster.advance(by: .seconds(2))
-        if mutant != nil { return #expect(try script.committed(on: 1).contains("c=third")) }
+        try #require(try script.committed(on: 2).contains("c=third"), "the only source still has the replaced value")
         #expect(script.count(\.repairedSegments, on: 1) == 0)
         let source = try #require(script.partition(on: 2))
         #expect(source.isLeading, "node 2 serves the consumers meanwhile")

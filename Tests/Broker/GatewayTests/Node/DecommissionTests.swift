@@ -19,8 +19,8 @@ import Testing
     private func image(on node: Int32, _ cluster: ClusterFixture) -> MetadataImage? { cluster.members[node]?.node.gateway.metadata.current }
 
     /// Returns when the metadata places the coordinators elsewhere, and their Raft groups have not followed yet.
-    private func clusterWithLeavingVoter(mutant: Mutant? = nil) throws -> ClusterFixture {
-        let cluster = try ClusterFixture(nodes: 4) { $0.mutant = mutant }
+    private func clusterWithLeavingVoter() throws -> ClusterFixture {
+        let cluster = try ClusterFixture(nodes: 4)
         try cluster.advance(by: .seconds(5))
         try beginDecommission(cluster)
         try cluster.run(until: "the controller moves the shard") { image(on: 3, cluster)?.shards?.replicas.contains(NodeID(3)) == false }
@@ -43,9 +43,8 @@ import Testing
         try cluster.send(UnregisterBrokerRequest.with { $0.brokerId = 3 }, version: 0)
     }
 
-    @Test(arguments: [nil, Mutant.replicaDeletedDuringReassignment])
-    func aVoterKeepsItsShardWhenItHearsOfANewLeaderFirst(mutant: Mutant?) throws {
-        let cluster = try clusterWithLeavingVoter(mutant: mutant)
+    @Test func aVoterKeepsItsShardWhenItHearsOfANewLeaderFirst() throws {
+        let cluster = try clusterWithLeavingVoter()
         let leaving = try #require(cluster.members[3]).node
         // The others stay unreachable, so the shard's voters cannot change. A node deletes no replica in its first 10 s.
         cluster.isolated = [1, 2, 4]
@@ -53,8 +52,9 @@ import Testing
         let term = try #require(leaving.gateway.leaders.lastTerm(of: shard))
         leaving.receive(PeerFrame(notes: [.leaders([LeaderNote(group: shard, leader: NodeID(4), term: term.next)])]), from: NodeID(4))
         cluster.run(3)
+        try #require(leaving.gateway.leaders.lastTerm(of: shard) == term.next)
         try #require(replica(on: 4, cluster)?.configuration.voters.count == 4)
-        #expect((replica(on: 3, cluster) != nil) == (mutant == nil))
+        #expect(replica(on: 3, cluster) != nil)
     }
 
     @Test func aShardThatWasRemovedWhileItsNodeWasDownIsDeleted() throws {

@@ -13,11 +13,10 @@ import Testing
 final class SingleAddressCluster {
     let cluster: ClusterFixture
 
-    init(mutant: Mutant? = nil, hasACLs: Bool = false, requestMemory: Int? = nil) throws {
+    init(hasACLs: Bool = false, requestMemory: Int? = nil) throws {
         cluster = try ClusterFixture(nodes: 3) { configuration in
             configuration.settings["single.address.listeners"] = "plaintext"
             configuration.settings["group.initial.rebalance.delay.ms"] = "0"
-            configuration.mutant = mutant
             if let requestMemory { configuration.limits.connections.nodeRequestBytesInFlightMax = requestMemory }
             var authorization = Authorizer.Settings()
             authorization.superUsers = [Name("\(Principal.anonymous)")]

@@ -7,11 +7,11 @@ import Testing
     private let voters = (1...3 as ClosedRange<Int32>).map { VoterID(node: NodeID($0), directory: 1) }
 
     /// The response of member 1, which follows member 2 in term 8.
-    private func response(to request: RaftMessage.Kind, from sender: Int, term: UInt64, mutant: Mutant? = nil) throws -> RaftMessage.Kind? {
+    private func response(to request: RaftMessage.Kind, from sender: Int, term: UInt64) throws -> RaftMessage.Kind? {
         let recovered = Recovered(
             hardState: HardState(term: Term(8), vote: nil), mark: .initial(Configuration(voters: voters)), entries: [])
         var follower = try RaftGroup(
-            id: voters[0], recovered: recovered, limits: RaftLimits(), random: SeededRandom(seed: 1), mutant: mutant)
+            id: voters[0], recovered: recovered, limits: RaftLimits(), random: SeededRandom(seed: 1))
         follower.step(
             RaftMessage(
                 from: voters[1], to: voters[0], term: Term(8), kind: .heartbeat(Heartbeat(commit: .zero, readRound: 0, quiesce: false))))
@@ -33,8 +33,6 @@ import Testing
         let last = LogPosition(index: LogIndex(1), term: Term(8))
         #expect(try response(to: .preVote(last: last), from: 2, term: 10) == .preVoteResponse(granted: true))
         #expect(try response(to: .vote(last: last, transfer: false), from: 2, term: 10) == .voteResponse(granted: true))
-        #expect(
-            try response(to: .preVote(last: last), from: 2, term: 10, mutant: .leaseHeldAgainstLeader) == .preVoteResponse(granted: false))
         #expect(try response(to: .preVote(last: last), from: 3, term: 10) == .preVoteResponse(granted: false))
         #expect(try response(to: .vote(last: last, transfer: false), from: 3, term: 10) == nil)
         #expect(try response(to: .preVote(last: last), from: 2, term: 8) == .preVoteResponse(granted: false), "delayed since its election")

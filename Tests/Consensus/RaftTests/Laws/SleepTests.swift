@@ -38,24 +38,23 @@ import Testing
     }
 
     /// A learner cannot campaign, so it has to ask. Otherwise a node that does not vote on the metadata would never find the controller.
-    @Test(arguments: [nil, Mutant.learnerNeverAsksForLeader])
-    func aLearnerThatMissedItsLeadersSleepWakesIt(mutant: Mutant?) throws {
+    @Test func aLearnerThatMissedItsLeadersSleepWakesIt() throws {
         let learner = VoterID(node: NodeID(4), directory: 1)
         var leader = try Self.sleepingLeader(learners: [learner])
         let mark = SnapshotMark.initial(Configuration(voters: Self.voters, learners: [learner]))
         var group = try RaftGroup(
             id: learner, recovered: Recovered(hardState: HardState(term: leader.term, vote: nil), mark: mark, entries: []),
-            limits: RaftLimits(), random: SeededRandom(seed: 1), mutant: mutant)
+            limits: RaftLimits(), random: SeededRandom(seed: 1))
         for _ in 0..<100 { group.tick() }
         var ready = Ready()
         // The heartbeat that announces the sleep is lost.
         leader.takeReady(into: &ready)
         group.takeReady(into: &ready)
         for message in ready.messages where message.to == leader.id { leader.step(message) }
-        #expect(leader.isQuiescent == (mutant != nil) && leader.role == .leader)
+        #expect(!leader.isQuiescent && leader.role == .leader)
         leader.takeReady(into: &ready)
         for message in ready.messages where message.to == learner { group.step(message) }
-        #expect(group.leader == (mutant == nil ? leader.id : nil))
+        #expect(group.leader == leader.id)
     }
 
     @Test func aLeaderSparesHeartbeatsOnlyWhileItsMembersHaveTheWholeLog() throws {

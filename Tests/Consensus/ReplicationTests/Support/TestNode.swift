@@ -17,11 +17,9 @@ final class TestNode {
     private(set) var machine: NumbersMachine
     private var client: Client?
     private let first: Configuration
-    private let mutant: Mutant?
     static let group = RaftGroupID(7)
 
-    init(_ node: Int32, first: Configuration, limits: Limits, seed: UInt64, mutant: Mutant? = nil) throws {
-        self.mutant = mutant
+    init(_ node: Int32, first: Configuration, limits: Limits, seed: UInt64) throws {
         id = VoterID(node: NodeID(node), directory: UInt64(node))
         self.limits = limits
         self.first = first
@@ -45,7 +43,7 @@ final class TestNode {
             disk: disk, lane: world.journal, limits: limits.journal, random: SeededRandom(seed: UInt64(id.node.rawValue)), client: client)
         let core = ReplicationCore(
             index: 0, voter: id, environment: world, inbox: inbox, journal: opened.journal, peers: world,
-            leaders: LeaderTable(cores: world), limits: limits, mutant: mutant)
+            leaders: LeaderTable(cores: world), limits: limits)
         let mark = try machine.load() ?? .initial(first)
         let journaled = opened.groups[Self.group] ?? RecoveredGroup()
         let entry = journaled.entries.first { $0.index == mark.index }

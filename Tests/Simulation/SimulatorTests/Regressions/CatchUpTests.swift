@@ -7,11 +7,11 @@ import Testing
 @testable import Replication
 @testable import Simulator
 
-/// Replicas that are behind their leader. See ``ScriptedCluster`` for the role of the mutants.
+/// Replicas that are behind their leader.
 @Suite struct CatchUpTests {
     /// The former leader cannot open its replica, so it starts no election, and it is back before its silence is noticed.
     @Test func aSleepingPartitionElectsALeaderAfterAQuickRestartWithoutItsManifest() throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: nil)
+        let cluster = try ScriptedCluster(nodes: 3)
         try cluster.createPartition(on: [1, 2, 3])
         try cluster.run(until: "the followers sleep") { [2, 3].allSatisfy { cluster.replica(on: $0)?.replica.raft.isQuiescent ?? false } }
         cluster.world.end(0, power: true)
@@ -24,9 +24,8 @@ import Testing
     }
 
     /// The snapshot takes many round trips, and the leader commits several entries during each snapshot.
-    @Test(arguments: [nil, Mutant.snapshotOutrun])
-    func aMemberCatchesUpWithOneImageWhileTheLeaderKeepsWriting(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) {
+    @Test func aMemberCatchesUpWithOneImageWhileTheLeaderKeepsWriting() throws {
+        let cluster = try ScriptedCluster(nodes: 3) {
             ($0.limits.raft.appliedEntriesKept, $0.limits.snapshots.pieceBytesMax) = (0, 20)
         }
         try cluster.createPartition(on: [1, 2])
@@ -43,13 +42,12 @@ import Testing
         try write(600)
         let snapshots = (cluster.world.coverage[.metadataCaughtUpBySnapshot] ?? 0) - before
         try #require(snapshots > 0)
-        #expect((snapshots <= 2) == (mutant == nil), "\(snapshots) snapshots")
+        #expect(snapshots <= 2, "\(snapshots) snapshots")
     }
 
     /// The health verdict counts a partition as fully replicated until its current leader reports otherwise.
-    @Test(arguments: [nil, Mutant.takeoverHidesLaggingReplicas])
-    func aNewLeaderReportsAMissingReplicaAtOnce(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant)
+    @Test func aNewLeaderReportsAMissingReplicaAtOnce() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
         try cluster.createPartition(on: [1, 2, 3])
         func missing(accordingTo leader: Int32) -> [NodeID]? {
             cluster.node(2)?.gateway.liveCluster.sync.lacking(cluster.partition, ledBy: NodeID(leader))
@@ -66,6 +64,6 @@ import Testing
         cluster.world.nodes[0].alive?.environment.cores.wake(core: 0)
         try cluster.run(until: "node 2 leads") { cluster.leader(among: [2]) == 2 }
         try cluster.run(for: .milliseconds(5))
-        #expect((missing(accordingTo: 2) == [NodeID(3)]) == (mutant == nil))
+        #expect(missing(accordingTo: 2) == [NodeID(3)])
     }
 }

@@ -10,13 +10,12 @@ import Testing
 
 @testable import Simulator
 
-/// Bugs in bootstrap, restarts and reassignments that the simulator once found. See ``ScriptedCluster`` for the role of the mutants.
+/// Bugs in bootstrap, restarts and reassignments that the simulator once found.
 @Suite struct ClusterRegressionTests {
     /// After a restart the node learns from one metadata snapshot that the partition was created and that it is being reassigned to other
     /// nodes. Its replica is still a voter, and the partition needs it for a majority.
-    @Test(arguments: [nil, Mutant.reassignedReplicaNotOpened])
-    func aRestartedNodeOpensAReplicaThatIsBeingReassigned(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 5, mutant: mutant) { $0.limits.raft.appliedEntriesKept = 0 }
+    @Test func aRestartedNodeOpensAReplicaThatIsBeingReassigned() throws {
+        let cluster = try ScriptedCluster(nodes: 5) { $0.limits.raft.appliedEntriesKept = 0 }
         try cluster.createPartition(on: [1, 2, 3])
         try #require(try cluster.append(.record(), on: 1) == .success(0))
         try cluster.run(for: .seconds(1))
@@ -38,15 +37,14 @@ import Testing
 
         let leader = try #require(cluster.leader(among: [1, 2]))
         cluster.kill(leader == 1 ? 2 : 1)
-        #expect((cluster.replica(on: 3) != nil) == (mutant == nil))
-        #expect((try cluster.append(.record(), on: leader) == .success(1)) == (mutant == nil))
+        #expect(cluster.replica(on: 3) != nil)
+        #expect(try cluster.append(.record(), on: leader) == .success(1))
     }
 
     /// A reassignment can be reverted until the metadata records its end. A node that had deleted its replica by then would come back as a
     /// voter that has forgotten its vote, and two nodes could lead in one term.
-    @Test(arguments: [nil, Mutant.replicaDeletedDuringReassignment])
-    func aNodeKeepsItsReplicaUntilTheReassignmentIsComplete(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 5, mutant: mutant)
+    @Test func aNodeKeepsItsReplicaUntilTheReassignmentIsComplete() throws {
+        let cluster = try ScriptedCluster(nodes: 5)
         // The nodes that hold the coordinators are also the voters of the metadata.
         let (voters, source, target) = ([1, 2, 3], 4, 5)
         try cluster.commit(.placeShards(ShardPlacement(count: 1, replicas: voters.map { NodeID(Int32($0)) })))
@@ -75,7 +73,7 @@ import Testing
         try cluster.run(for: .seconds(5))
         try #require(cluster.replica(on: source) == nil || cluster.core(source)?.replication.isDispensable(cluster.partition) == true)
         try #require(cluster.metadata(on: source)?.moves[cluster.partition] != nil)
-        #expect((cluster.replica(on: source) != nil) == (mutant == nil))
+        #expect(cluster.replica(on: source) != nil)
 
         cluster.healNetwork()
         try cluster.run(until: "the reassignment is complete and the old replica is deleted") {
@@ -83,9 +81,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [nil, Mutant.staleACLsServed])
-    func aRestartedNodeAcceptsNoClientsBeforeItHasTheCurrentACLs(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.traffic.guests = 1 }
+    @Test func aRestartedNodeAcceptsNoClientsBeforeItHasTheCurrentACLs() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { $0.traffic.guests = 1 }
         let acl = AccessRule(.allow, .describe, on: ResourcePattern(.topic, "orders"), to: "User:guest")
         var hasACL: Bool { cluster.metadata(on: 3)?.rules.contains(acl) ?? false }
         // A server waits a few seconds for partition leaders, and then asks only this.
@@ -99,17 +96,16 @@ import Testing
         cluster.start(3)
         try cluster.run(for: .seconds(2))
         try #require(hasACL, "the node starts from a checkpoint with the deleted ACL")
-        #expect(acceptsClients == (mutant != nil))
+        #expect(!acceptsClients)
 
         cluster.healNetwork()
         try cluster.run(until: "the node accepts clients") { acceptsClients }
-        #expect(hasACL == (mutant != nil))
+        #expect(!hasACL)
     }
 
     /// Transaction coordinators are placed once every node has reported its feature levels. Until then the error must be retriable.
-    @Test(arguments: [nil, Mutant.transactionsRejectedAtBootstrap])
-    func findCoordinatorIsRetriableWhileAFoundingNodeHasNotRegistered(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, down: [3], mutant: mutant)
+    @Test func findCoordinatorIsRetriableWhileAFoundingNodeHasNotRegistered() throws {
+        let cluster = try ScriptedCluster(nodes: 3, down: [3])
         let link = try cluster.connect(to: 1)
         func findCoordinator() throws -> ErrorCode? {
             var response: FindCoordinatorResponse?
@@ -121,7 +117,7 @@ import Testing
             return response?.errorCode
         }
         try #require(cluster.metadata(on: 1)?.transactionShards == nil)
-        #expect(try findCoordinator() == (mutant == nil ? .coordinatorNotAvailable : .transactionalIdAuthorizationFailed))
+        #expect(try findCoordinator() == .coordinatorNotAvailable)
 
         cluster.start(3)
         try cluster.run(until: "transaction coordinators are placed") { cluster.metadata(on: 1)?.transactionShards != nil }
@@ -130,16 +126,15 @@ import Testing
     }
 
     /// One node replays the whole log, and another one starts from a checkpoint that was written at an older feature level.
-    @Test(arguments: [nil, Mutant.formerCoordinatorsTrackedEarly])
-    func metadataImagesAreEqualAfterAnUpgrade(mutant: Mutant?) throws {
+    @Test func metadataImagesAreEqualAfterAnUpgrade() throws {
         var replayed = MetadataImage()
         replayed.replay(.raiseFeatureLevel(FeatureLevel.users.previous))
         for nodes in [[1, 2, 3], [2, 3, 4]] as [[Int32]] {
-            replayed.replay(.placeShards(ShardPlacement(count: 4, replicas: nodes.map { NodeID($0) })), mutant: mutant)
+            replayed.replay(.placeShards(ShardPlacement(count: 4, replicas: nodes.map { NodeID($0) })))
         }
         var restarted = try MetadataImage(decoding: replayed.encoded)
         replayed.replay(.raiseFeatureLevel(FeatureLevel.users))
         restarted.replay(.raiseFeatureLevel(FeatureLevel.users))
-        #expect((replayed.encoded == restarted.encoded) == (mutant == nil))
+        #expect(replayed.encoded == restarted.encoded)
     }
 }

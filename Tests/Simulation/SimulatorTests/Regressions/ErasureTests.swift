@@ -11,14 +11,14 @@ import Testing
 
 @testable import Simulator
 
-/// No file holds a deleted record for longer than the limit. See ``ScriptedCluster`` for the role of the mutant.
+/// No file holds a deleted record for longer than the limit.
 @Suite struct ErasureTests {
     private let limit = Duration.seconds(4)
     private let secret = "passport-number"
 
     /// The partition has the secret at offset 0 and another record after it, on every node.
-    private func cluster(nodes: Int, mutant: Mutant? = nil) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: nodes, mutant: mutant) { profile in
+    private func cluster(nodes: Int) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: nodes) { profile in
             profile.limits.disk.erasureMax = limit
             profile.limits.journal.growthBytes = 4096
         }
@@ -55,13 +55,12 @@ import Testing
         try #require(start == .success(1))
     }
 
-    @Test(arguments: [nil, Mutant.erasedJournalFileRecycled])
-    func aDeletedTopicLeavesTheFilesOfIdleNodes(mutant: Mutant?) throws {
-        let cluster = try cluster(nodes: 3, mutant: mutant)
+    @Test func aDeletedTopicLeavesTheFilesOfIdleNodes() throws {
+        let cluster = try cluster(nodes: 3)
         try cluster.commit(.deleteTopic(id: cluster.world.topics[0].id))
         try cluster.run(for: limit)
         for id in cluster.nodeIDs {
-            #expect(try holders(cluster, id) == (mutant == nil ? [] : ["journal"]))
+            #expect(try holders(cluster, id).isEmpty)
             #expect(cluster.problems(on: id).isEmpty)
         }
     }

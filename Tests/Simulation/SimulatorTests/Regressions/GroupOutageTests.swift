@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func aTopicThatIsRecreatedWhileItsCoordinatorIsFrozenInheritsNoOffset() throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: nil) { $0.limits.groups.shards = 3 }
+        let cluster = try ScriptedCluster(nodes: 3) { $0.limits.groups.shards = 3 }
         try cluster.createPartition(on: [1, 2, 3])
         try cluster.run(for: .seconds(3))
         func coordinator(of group: String, except frozen: Int = 0) -> Int? {
@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test(arguments: [1, 3]) func ofThreeMembersOnlyOneThatDisconnectsAloneIsRemoved(disconnected: Int) throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: nil) {
+        let cluster = try ScriptedCluster(nodes: 1) {
             // The simulator's sessions last 4 s.
             ($0.limits.groups.disconnectGrace, $0.limits.groups.reconnectWait) = (.seconds(1), .seconds(1))
             $0.limits.groups.disconnectReturn = .zero
@@ -75,7 +75,7 @@ import Testing
     @Test func membersAndOffsetsSurviveRandomFaultsBehindALoadBalancer() throws {
         var reached: Set<Coverage> = []
         for seed in UInt64(1)...6 {
-            let world = SimulatedWorld(seed: seed, mutant: nil) { profile in
+            let world = SimulatedWorld(seed: seed) { profile in
                 profile.resize(to: 3)
                 (profile.producers, profile.consumers, profile.wireClients, profile.producePause) = (1, 0, 0, .milliseconds(500))
                 (profile.traffic, profile.edgeCases, profile.hasBitRot) = (.none, [.recreatedTopics], false)

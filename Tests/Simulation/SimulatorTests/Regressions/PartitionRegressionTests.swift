@@ -12,10 +12,7 @@ import TransactionCoordinator
 @Suite struct PartitionRegressionTests {
     /// A producer's first batch stays with an isolated leader, and its second batch reaches the new leader first. If the new leader stored
     /// it, the retry of the first batch would be rejected for good.
-    @Test(
-        arguments: [
-            (1, nil), (1, .beginningAtFormerLeaderForgotten), (0, nil), (0, .emptyPartitionAcceptsAnySequence),
-        ] as [(Int64, Mutant?)])
+    @Test(arguments: [(1, nil), (1, .beginningAtFormerLeaderForgotten), (0, nil)] as [(Int64, Mutant?)])
     func aNewLeaderWaitsForTheFirstBatchOfAnUnknownProducer(earlierRecords: Int64, mutant: Mutant?) throws {
         let cluster = try ScriptedCluster(nodes: 3, mutant: mutant)
         try cluster.createPartition(on: [1, 2, 3])
@@ -53,7 +50,7 @@ import TransactionCoordinator
 
     /// The simulated producers retry within seconds, so random runs almost never reach ``Coverage/sequenceOutOfOrder``.
     @Test func aSequenceGapIsRetriableAfterALeaderChangeAndOutOfOrderLater() throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: nil)
+        let cluster = try ScriptedCluster(nodes: 3)
         try cluster.createPartition(on: [1, 2, 3])
         try #require(try cluster.append(.record(sequence: 0), on: 1) == .success(0))
         cluster.kill(1)
@@ -86,9 +83,8 @@ import TransactionCoordinator
 
     /// Transaction 1 (epoch 0) wrote nothing to the partition. A record of transaction 2 (epoch 1) arrives before the marker of transaction
     /// 1, which carries epoch 1 too (KIP-890).
-    @Test(arguments: [nil, Mutant.markerEndsNextTransaction])
-    func aLateMarkerDoesNotEndTheNextTransaction(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)
+    @Test func aLateMarkerDoesNotEndTheNextTransaction() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createPartition(on: [1])
         let producer = ProducerIdentity(id: 7, epoch: 1)
         let batch = AppendBatch.transactional(["value"], by: producer, sequence: 0, in: 2, at: cluster.world.queue.now)
@@ -96,19 +92,18 @@ import TransactionCoordinator
 
         let marker = TransactionEnd(producerID: 7, producerEpoch: 1, commits: true, serial: 1, coordinatorEpoch: 0, raisesEpoch: true)
         try cluster.perform(on: 1) { $0.engine.endTransaction(marker, in: cluster.partition, done: $1) }.get()
-        #expect(cluster.replica(on: 1)?.lastStableOffset == (mutant == nil ? 0 : 2))
+        #expect(cluster.replica(on: 1)?.lastStableOffset == 0)
     }
 
     /// The leader's first entry begins its epoch, which changes the replicated state. The count of applied entries must include it.
-    @Test(arguments: [nil, Mutant.epochEntryNotCounted])
-    func aLeadersFirstEntryCountsAsAppliedWhenTheNextBatchFindsNoSpace(mutant: Mutant?) throws {
+    @Test func aLeadersFirstEntryCountsAsAppliedWhenTheNextBatchFindsNoSpace() throws {
         let environment = ShadowEnvironment()
         let partition = Partition(
             group: .firstPartition, log: try PartitionLog.open(environment.disk, directory: "p", configuration: LogConfiguration()).log,
             image: PartitionImage(), directory: "p",
             settings: PartitionSettings(
                 retentionMilliseconds: nil, retentionBytes: nil, segmentBytes: 1 << 30, segmentMilliseconds: 1 << 40),
-            environment: environment, limits: Limits(), mutant: mutant)
+            environment: environment, limits: Limits())
         let entries = [
             LogEntry(index: LogIndex(1), term: Term(1), kind: .empty, payload: ByteBuffer()),
             LogEntry(index: LogIndex(2), term: Term(1), kind: .normal, payload: try AppendBatch.record().bytes),
@@ -118,6 +113,6 @@ import TransactionCoordinator
 
         let applied = partition.replay(entries, at: .origin)
         try #require(partition.inspector.replicatedState != before && partition.highWatermark == 0)
-        #expect(applied == (mutant == nil ? 1 : 0))
+        #expect(applied == 1)
     }
 }

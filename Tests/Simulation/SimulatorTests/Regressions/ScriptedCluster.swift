@@ -10,8 +10,8 @@ import Testing
 
 /// A simulated cluster without random faults or clients: the test decides what happens. Nodes are numbered from 1.
 ///
-/// A regression test runs its script twice: without a mutant, and with the mutant that puts the bug back. The second run must show the bug,
-/// which proves that the script still reaches the code that it guards.
+/// A regression test proves with `#require` that its script reaches the situation of the bug. If a `Mutant` puts that bug back, the test
+/// also runs with it, and must then show the bug.
 final class ScriptedCluster {
     let world: SimulatedWorld
     /// The Raft group of the partition that ``createPartition(on:)`` creates.

@@ -16,7 +16,7 @@ import TransactionCoordinator
 
     /// Node 1 leads the partition. Each record needs a new segment, and the journal often does too.
     private func cluster(nodes: Int = 3, adjust: (inout Profile) -> Void = { _ in }) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: nodes, mutant: nil) {
+        let cluster = try ScriptedCluster(nodes: nodes) {
             ($0.segmentBytes, $0.limits.journal.segmentBytes) = (1, 500)
             adjust(&$0)
         }

@@ -9,11 +9,10 @@ import Testing
 
 @testable import Simulator
 
-/// Bugs in the simulator itself, which made it report a correct cluster as broken. See ``ScriptedCluster`` for the role of the mutants.
+/// Bugs in the simulator itself, which made it report a correct cluster as broken.
 @Suite struct SimulatorRegressionTests {
-    @Test(arguments: [nil, Mutant.disconnectLostWhilePaused])
-    func aPausedNodeReleasesThePartialRequestOfAClientThatDisconnected(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)
+    @Test func aPausedNodeReleasesThePartialRequestOfAClientThatDisconnected() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
         let (world, budget) = (cluster.world, try #require(cluster.node(1)).budget)
         let connection = world.nextConnection
         let link = try cluster.connect(to: 1)
@@ -27,26 +26,24 @@ import Testing
         world.pause(world.nodes[0], for: 1_000_000_000)
         link.hangUp(world)
         try cluster.run(for: .seconds(2))
-        #expect((budget.bytesUsed == 0) == (mutant == nil))
+        #expect(budget.bytesUsed == 0)
     }
 
     /// A node that starts with old metadata may recreate a deleted partition empty until it replays the deletion. That replica has a
     /// history of its own.
-    @Test(arguments: [nil, Mutant.deletedPartitionChecked])
-    func theCheckersIgnoreADeletedPartition(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)
+    @Test func theCheckersIgnoreADeletedPartition() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createPartition(on: [1])
         try cluster.commit(.deleteTopic(id: cluster.world.topics[0].id))
 
         let otherHistory = [LogEntry(index: LogIndex(1), term: Term(9), kind: .empty, payload: ByteBuffer())]
         CoreObserver(node: 0, world: cluster.world).applied(otherHistory[...], of: cluster.partition)
-        #expect(cluster.world.failure?.kind == (mutant == nil ? nil : .safety))
+        #expect(cluster.world.failure == nil)
     }
 
     /// The leader removes deleted records from the archive at once. A follower that has not heard of the deletion still lists them.
-    @Test(arguments: [nil, Mutant.deletedArchiveChecked])
-    func theFinalCheckSkipsArchivedRecordsThatTheLeaderHasDeleted(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { profile in
+    @Test func theFinalCheckSkipsArchivedRecordsThatTheLeaderHasDeleted() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { profile in
             profile.traffic.isArchived = true
             profile.segmentBytes = 2000
         }
@@ -70,11 +67,6 @@ import Testing
         try cluster.run(until: "the leader has removed objects") { objects.contains { archive.objects[$0] == nil } }
         try #require(cluster.replica(on: 3)?.logStart == 0)
 
-        if mutant == nil {
-            try world.verify(group)
-        } else {
-            let failure = #expect(throws: SimulationFailure.self) { try world.verify(group) }
-            #expect(failure?.description.contains("cannot read its log") == true)
-        }
+        try world.verify(group)
     }
 }

@@ -8,13 +8,13 @@ import Testing
 @testable import Replication
 @testable import Simulator
 
-/// Disks that hang or are slow while their nodes run. See ``ScriptedCluster`` for the role of the mutant.
+/// Disks that hang or are slow while their nodes run.
 @Suite struct SlowDiskTests {
     private let everybody = [1, 2, 3]
 
     /// Node 1 leads the partition and the metadata.
-    private func cluster(replicas: [Int] = [1, 2, 3], mutant: Mutant? = nil) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.limits.disk.recovery = .seconds(3) }
+    private func cluster(replicas: [Int] = [1, 2, 3]) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 3) { $0.limits.disk.recovery = .seconds(3) }
         try cluster.createPartition(on: replicas)
         try cluster.run(until: "the cluster has the newest feature level, and a transaction coordinator") {
             everybody.allSatisfy { cluster.metadata(on: $0)?.featureLevel == FeatureLevel.known.upperBound }
@@ -24,16 +24,14 @@ import Testing
         return cluster
     }
 
-    @Test(arguments: [nil, Mutant.slowDiskKeepsLeadership])
-    func otherNodesTakeOverFromAHangingDiskWithinTwoSeconds(mutant: Mutant?) throws {
-        let cluster = try cluster(mutant: mutant)
+    @Test func otherNodesTakeOverFromAHangingDiskWithinTwoSeconds() throws {
+        let cluster = try cluster()
         cluster.slowDown(1, for: .seconds(20))
         let stuck = try cluster.beginAppend(.record(sequence: 0), on: 1)
         try cluster.run(for: .milliseconds(1500))
         #expect(cluster.problems(on: 1) == [.slowDisk])
-        #expect(cluster.ledGroups(on: 1).isEmpty == (mutant == nil))
-        #expect((stuck.result != nil) == (mutant == nil), "the producer is told to retry elsewhere")
-        guard mutant == nil else { return }
+        #expect(cluster.ledGroups(on: 1).isEmpty)
+        #expect(stuck.result != nil, "the producer is told to retry elsewhere")
         let start = cluster.world.queue.now
         let leader = try #require(cluster.leader(among: [2, 3]))
         #expect(try cluster.append(.record(sequence: 0), on: leader) == .success(0), "the retry is not a duplicate")
@@ -53,9 +51,9 @@ import Testing
 
     /// Node 1 hangs and transfers the partition to node 3. Node 2 votes, and hears of the slow disk before it hears from node 3 again.
     /// - Parameter timesOut: node 2 then campaigns in any case, and only node 1 gets its pre-vote.
-    @Test(arguments: [nil, Mutant.slowDiskDelaysElection], [false, true])
-    func aVoterDoesNotDeposeTheSuccessorOfAHangingDisk(mutant: Mutant?, timesOut: Bool) throws {
-        let cluster = try cluster(mutant: mutant)
+    @Test(arguments: [false, true])
+    func aVoterDoesNotDeposeTheSuccessorOfAHangingDisk(timesOut: Bool) throws {
+        let cluster = try cluster()
         let network = cluster.world.network
         let replicas = try everybody.map { try #require(cluster.core($0)?.replication.replica(cluster.partition)) }
         let term = replicas[0].raft.term.next
@@ -73,7 +71,7 @@ import Testing
         network.mend(from: 0, to: 1)
         network.mend(from: 1, to: 0)
         try cluster.run(until: "node 2 hears of the slow disk") { cluster.core(2)?.replication.slowDisks.slow.isEmpty == false }
-        #expect((replicas[1].raft.role == .follower) == (mutant == nil))
+        #expect(replicas[1].raft.role == .follower)
         if timesOut {
             replicas[1].raft.campaign(prompt: true)
             cluster.core(2)?.replication.markDirty(replicas[1])
@@ -81,7 +79,7 @@ import Testing
         try cluster.run(for: .milliseconds(120))
         cluster.healNetwork()
         try cluster.run(for: .milliseconds(200))
-        #expect((cluster.leader(among: everybody) == 3 && replicas[2].raft.term == term) == (mutant == nil))
+        #expect(cluster.leader(among: everybody) == 3 && replicas[2].raft.term == term)
     }
 
     @Test func aNodeLeadsAgainOnlyAfterItsDiskHasBeenHealthyForAWhile() throws {
@@ -190,7 +188,7 @@ import Testing
     /// One core of the slow node handles nothing any more, as if it were blocked in a write. Its group is asleep, so no heartbeat is
     /// missed.
     @Test func followersReplaceASlowLeaderThatCannotTransfer() throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: nil) { $0.cores = 2 }
+        let cluster = try ScriptedCluster(nodes: 3) { $0.cores = 2 }
         try cluster.createPartition(on: everybody)
         var topic = cluster.world.compacted
         let group = RaftGroupID(cluster.partition.rawValue + 1)
@@ -221,7 +219,7 @@ import Testing
     }
 
     @Test func aSingleNodeReportsAHangingDiskAndKeepsLeading() throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: nil)
+        let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createPartition(on: [1])
         cluster.slowDown(1, for: .seconds(25))
         let pending = try cluster.beginAppend(.record(), on: 1)

@@ -12,7 +12,7 @@ import Testing
     private static let rates = ["leader.replication.throttled.rate", "follower.replication.throttled.rate", BrokerConfigs.catchUpRate.name]
 
     private func beginMove(_ rate: String, _ value: String, leaders: String = "0:1", followers: String = "*") throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 2, mutant: nil) { $0.limits.snapshots.pieceBytesMax = 2000 }
+        let cluster = try ScriptedCluster(nodes: 2) { $0.limits.snapshots.pieceBytesMax = 2000 }
         let lists = ["leader.replication.throttled.replicas": leaders, "follower.replication.throttled.replicas": followers]
         try cluster.createPartition(on: [1], configs: lists)
         for _ in 0..<100 { _ = try cluster.append(.record(bytes: 930), on: 1).get() }
@@ -46,7 +46,7 @@ import Testing
     /// Node 3 has missed records, and nothing commits without it once node 2 is down.
     @Test(arguments: rates.prefix(2))
     func aVoterIsNotThrottled(rate: String) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: nil) {
+        let cluster = try ScriptedCluster(nodes: 3) {
             ($0.limits.raft.appliedEntriesKept, $0.limits.snapshots.pieceBytesMax) = (0, 2000)
         }
         let lists = ["leader.replication.throttled.replicas": "*", "follower.replication.throttled.replicas": "*"]

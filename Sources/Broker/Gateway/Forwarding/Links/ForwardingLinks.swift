@@ -85,7 +85,7 @@ package final class ForwardingLinks {
             switch message {
             case .open(let channel, let client):
                 if !key.isOutgoing, link.channels[channel] == nil {
-                    ServedChannel.open(channel, on: link, for: client, connections: connections, runtime: runtime, mutant: localNode.mutant)
+                    ServedChannel.open(channel, on: link, for: client, connections: connections, runtime: runtime)
                 }
             case .data(let channel, let bytes): link.channels[channel]?.received(bytes)
             case .close(let channel, let isByClient, let hasFetched):

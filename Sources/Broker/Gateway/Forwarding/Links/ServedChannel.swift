@@ -15,12 +15,11 @@ final class ServedChannel: ChannelEnd, ConnectionOutput {
     private init(_ id: UInt64, on link: ForwardingLink, runtime: CoreRuntime) { (self.id, self.link, self.runtime) = (id, link, runtime) }
 
     static func open(
-        _ id: UInt64, on link: ForwardingLink, for client: ForwardedClient, connections: CoreConnections, runtime: CoreRuntime,
-        mutant: Mutant?
+        _ id: UInt64, on link: ForwardingLink, for client: ForwardedClient, connections: CoreConnections, runtime: CoreRuntime
     ) {
         let channel = ServedChannel(id, on: link, runtime: runtime)
         link.add(channel, as: id)
-        let principal = mutant == .forwardedPrincipalLost ? .anonymous : Principal(type: client.principalType, name: client.principalName)
+        let principal = Principal(type: client.principalType, name: client.principalName)
         let connection = connections.open(
             remote: client.remote, listener: ListenerName(client.listener), principal: principal, isForwarded: true, output: channel,
             at: runtime.now)

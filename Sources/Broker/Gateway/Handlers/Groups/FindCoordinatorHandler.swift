@@ -88,7 +88,7 @@ struct FindCoordinatorHandler: RequestHandler {
         let code: ErrorCode =
             switch keyType {
             case Self.group: .coordinatorNotAvailable
-            case Self.transaction: cluster.metadata.transactionRefusal(localNode.mutant) ?? .coordinatorNotAvailable
+            case Self.transaction: cluster.metadata.transactionRefusal ?? .coordinatorNotAvailable
             default: .invalidRequest
             }
         guard code == .transactionalIdAuthorizationFailed else { return (code, code.message) }

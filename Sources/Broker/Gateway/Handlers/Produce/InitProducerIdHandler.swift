@@ -45,7 +45,7 @@ struct InitProducerIdHandler: RequestHandler {
 
     private func initialize(_ name: String, _ message: InitProducerIdRequest, _ request: Request) {
         guard !name.isEmpty else { return Self.fail(request, .invalidRequest) }
-        if let refusal = cluster.metadata.transactionRefusal(localNode.mutant) { return Self.fail(request, refusal) }
+        if let refusal = cluster.metadata.transactionRefusal { return Self.fail(request, refusal) }
         let expected = message.producerId == -1 ? nil : ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let user = request.memoryOwner
         coordinatorClient.onTransactionWithProducerID(of: name, for: request, onFullDisk: false) { transactions, reply, decision in

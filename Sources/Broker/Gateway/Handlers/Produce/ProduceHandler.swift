@@ -74,7 +74,7 @@ final class ProduceHandler: RequestHandler {
         if let id = message.transactionalId, !accessControl.access(of: request).allows(.write, on: .transactionalID, id) {
             return PendingProduce(message, request, self).fail(.transactionalIdAuthorizationFailed)
         }
-        if message.transactionalId != nil, let refusal = cluster.metadata.transactionRefusal(localNode.mutant) {
+        if message.transactionalId != nil, let refusal = cluster.metadata.transactionRefusal {
             return PendingProduce(message, request, self).fail(ErrorCode(transaction: refusal, toProduce: request.version))
         }
         PendingProduce(message, request, self).start()

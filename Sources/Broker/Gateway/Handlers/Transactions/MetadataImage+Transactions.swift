@@ -4,12 +4,11 @@ import KafkaProtocol
 
 extension MetadataImage {
     /// The error for a transactional client while the cluster has no transaction coordinators; nil if it has them.
-    func transactionRefusal(_ mutant: Mutant?) -> ErrorCode? {
+    var transactionRefusal: ErrorCode? {
         guard transactionShards == nil else { return nil }
         // The coordinators are about to be created, unless a node does not support transactions. A node without endpoints has not
         // registered its features yet, because the cluster is still bootstrapping.
-        let waits = mutant != .transactionsRejectedAtBootstrap
-        let isComing = nodes.values.allSatisfy { waits && $0.endpoints.isEmpty || $0.features.contains(FeatureLevel.transactions) }
+        let isComing = nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(FeatureLevel.transactions) }
         return isComing ? .coordinatorNotAvailable : .transactionalIdAuthorizationFailed
     }
 }

@@ -75,14 +75,12 @@ struct MarkerWriter {
                 if end.serial > 0, known.outcomes >= end.serial, partition.mutant != .markerWrittenTwice {
                     return respondToRetry(of: end, leadership, done)
                 }
-                if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch,
-                    partition.mutant != .markerEndsNextTransaction
-                {
+                if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch {
                     return respondWithoutMarker(done)
                 }
                 if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
                 if end.commits, end.serial > 0, known.transactionNumber > 0, known.transactionNumber != end.serial,
-                    partition.mutant != .markerWrittenTwice, partition.mutant != .markerEndsNextTransaction
+                    partition.mutant != .markerWrittenTwice
                 {
                     guard known.transactionNumber < end.serial else { return respondWithoutMarker(done) }
                     // An unclean election has lost the marker of the open transaction, and all records of the one that commits.

@@ -1,0 +1,25 @@
+/// Names that a release accepted in `martlet simulate --mutant`, and whose switches no longer exist.
+package enum RetiredMutants {
+    /// The test suite that builds the situation of the mutant's bug; nil if no mutant of that name was retired.
+    package static func suite(replacing name: String) -> String? { namesBySuite.first { $0.value.contains(name) }?.key }
+
+    private static let namesBySuite: [String: [String]] = [
+        "CatchUpTests": ["snapshotOutrun", "takeoverHidesLaggingReplicas"],
+        "CheckpointNameTests": ["checkpointNameNotSynced"],
+        "ClusterRegressionTests": [
+            "reassignedReplicaNotOpened", "replicaDeletedDuringReassignment", "formerCoordinatorsTrackedEarly", "staleACLsServed",
+            "transactionsRejectedAtBootstrap",
+        ],
+        "DamagedReplicaTests": ["repairRevivesRecords"],
+        "ErasureTests": ["erasedJournalFileRecycled"],
+        "LeaseTests": ["leaseHeldAgainstLeader"],
+        "PartitionRegressionTests": ["epochEntryNotCounted", "emptyPartitionAcceptsAnySequence", "markerEndsNextTransaction"],
+        "SimulatorRegressionTests": ["disconnectLostWhilePaused", "deletedPartitionChecked", "deletedArchiveChecked"],
+        "SingleAddressTests": ["forwardedBatchOvertakes", "forwardedBatchRepeated", "forwardedPrincipalLost", "forwardedAfterPause"],
+        "SleepTests": ["learnerNeverAsksForLeader"],
+        "SlowDiskTests": ["slowDiskKeepsLeadership", "slowDiskDelaysElection"],
+        "SnapshotHeadsTests": ["fetchedHeadEvicted"],
+        "SnapshotTests": ["staleHeadRequestedAgain", "snapshotsFetchedByGroupID", "lostSnapshotRecordsAwaited"],
+        "TransactionInDoubtTests": ["transactionStaysInDoubt"],
+    ]
+}
