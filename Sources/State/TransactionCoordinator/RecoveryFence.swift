@@ -29,7 +29,7 @@ package final class RecoveryFence {
         isDue = false
         transactions.log(.allFenced, of: "", in: &decision)
         for (name, aborted) in transactions.image.transactions.inOrder where aborted.endedAs != nil && transactions.open[name] == nil {
-            transactions.next[name] = nil
+            transactions.carried.forget(name)
             transactions.open[name] = Transactions.OpenOutcome(unwritten: aborted.participants)
         }
     }

@@ -23,12 +23,3 @@ package struct TransactionOutcome: Equatable, Sendable {
     /// Whether records with the epoch of ``producer`` belong to the next transaction, which may begin before all markers are written.
     package var raisesEpoch: Bool
 }
-
-/// A transaction that may have begun under the previous coordinator. Its producer has sent no request since.
-package struct DoubtfulTransaction: Equatable, Sendable {
-    package var name: String
-    /// See ``OpenTransaction/number``.
-    package var number: UInt64
-    package var producerID: Int64
-    package var participants: [RaftGroupID]
-}

@@ -47,8 +47,6 @@ package final class Transactions: CoordinatorLogic {
     var open = NameTable<OpenOutcome>()
     /// Parked requests by transactional id. A request waits only while its id is in ``open``.
     var waiting = NameTable<[WaitingForOutcome]>()
-    /// Transactions that have begun, or may have, with participants carried over from the previous transaction.
-    var next = NameTable<NextTransaction>()
     /// When unconfirmed markers are sent again; nil if there are none.
     var retryAt: Instant?
     /// The timeouts of open transactions. Each id has one valid entry, which may fire before its actual deadline.
@@ -59,6 +57,7 @@ package final class Transactions: CoordinatorLogic {
     package private(set) var tally = TransactionTally()
     package private(set) lazy var commitHold = CommitHold(self)
     package private(set) lazy var recoveryFence = RecoveryFence(self)
+    private(set) lazy var carried = CarriedParticipants(self)
     /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
@@ -107,14 +106,8 @@ package final class Transactions: CoordinatorLogic {
             if transaction.phase == .ongoing {
                 watch(name, for: .zero, at: now)
                 deadlines[name]?.isInherited = true
-                // Carried-over participants may have joined without a log record, so they may hold records of this transaction.
-                let carried = transaction.carried.subtracting(transaction.participants)
-                if !carried.isEmpty {
-                    next[name] = NextTransaction(participants: carried, startedAt: transaction.startedAt ?? transaction.changedAt)
-                }
-            } else {
-                doubt(name, transaction, at: now)
             }
+            carried.inherit(name, transaction, at: now)
             if transaction.endedAs != nil { open[name] = OpenOutcome(unwritten: transaction.participants) }
         }
         // Resend the markers from a decision, because its effects wait until everything in the image is committed.
@@ -131,7 +124,7 @@ package final class Transactions: CoordinatorLogic {
         memory.removeAll()
         tally = TransactionTally()
         open = NameTable()
-        next = NameTable()
+        carried.forgetAll()
         retryAt = nil
         timeouts = TimeQueue()
         deadlines = NameTable()

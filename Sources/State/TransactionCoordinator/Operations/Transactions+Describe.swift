@@ -28,22 +28,13 @@ package struct PendingParticipants: Equatable, Sendable {
 extension Transactions {
     /// Serves DescribeTransactions. Responds with nil if the id is unknown or has expired.
     package func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
-        decision.answer(reply, image.transactions[name].map { shown(name, $0) })
-    }
-
-    /// The transaction as clients see it, including the state that only the leader has.
-    func shown(_ name: String, _ transaction: TransactionImage) -> TransactionImage {
-        guard let next = next[name], next.isSure else { return transaction }
-        var shown = transaction
-        shown.participants = participants(of: name, transaction)
-        if transaction.phase != .ongoing { (shown.phase, shown.startedAt) = (.ongoing, next.startedAt) }
-        return shown
+        decision.answer(reply, image.transactions[name].map { carried.shown(name, $0) })
     }
 
     /// All transactional ids as clients see them.
     package var shown: TransactionsImage {
         var all = image
-        for (name, _) in next.inOrder { all.transactions[name] = image.transactions[name].map { shown(name, $0) } }
+        for name in carried.names { all.transactions[name] = image.transactions[name].map { carried.shown(name, $0) } }
         return all
     }
 
@@ -58,7 +49,7 @@ extension Transactions {
             let ids = (current: transaction.producer.id, ended: transaction.endedAs?.id ?? transaction.producer.id)
             guard asked.contains(ids.current) || asked.contains(ids.ended) else { continue }
             let isPending = transaction.endedAs != nil || isOpen(name, transaction)
-            let participants = isPending ? transaction.participants.union(next[name]?.participants ?? []).sorted() : []
+            let participants = isPending ? transaction.participants.union(carried.participants(of: name)).sorted() : []
             guard !participants.isEmpty || transaction.producer.epoch < .max else { continue }
             // A marker that is being written ends whatever a participant has open.
             let (epoch, number) = transaction.endedAs == nil ? (transaction.producer.epoch, transaction.serial + 1) : (0, 0)
@@ -76,7 +67,7 @@ extension Transactions {
     ) {
         var found: [ListedTransaction] = []
         for (name, transaction) in image.transactions {
-            let transaction = shown(name, transaction)
+            let transaction = carried.shown(name, transaction)
             guard isAsked(transaction) else { continue }
             found.append(ListedTransaction(name: name, producerID: transaction.producer.id, phase: transaction.phase))
         }

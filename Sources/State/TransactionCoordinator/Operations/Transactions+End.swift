@@ -31,7 +31,7 @@ extension Transactions {
             return end(known, name, commits: commits, raisesEpoch: raisesEpoch, reply, &decision)
         }
         switch known.phase {
-        case _ where isRepeated && next[name]?.isSure ?? false, .ongoing,
+        case _ where isRepeated && carried.hasBegun(name), .ongoing,
             .empty where isRepeated:
             decision.answer(reply, .failure(.producerFenced))
         case .committing, .aborting:
@@ -49,31 +49,21 @@ extension Transactions {
         _ decision: inout TransactionDecision
     ) {
         guard raisesEpoch else {
-            beginEnding(commits: commits, name, endedAs: known.producer, next: known.producer, former: known.former, &decision)
+            beginEnding(commits: commits, name, known, endedAs: known.producer, next: known.producer, former: known.former, &decision)
             return decision.answer(reply, .success(known.producer))
         }
         guard let next = successor(of: known.producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
-        beginEnding(commits: commits, name, endedAs: known.producer.next, next: next, former: known.producer, &decision)
+        beginEnding(commits: commits, name, known, endedAs: known.producer.next, next: next, former: known.producer, &decision)
         decision.answer(reply, .success(next))
     }
 
     /// Logs the commit or abort, and emits the effect that sends its markers.
     func beginEnding(
-        commits: Bool, _ name: String, endedAs: ProducerIdentity, next: ProducerIdentity, former: ProducerIdentity?,
-        _ decision: inout TransactionDecision
+        commits: Bool, _ name: String, _ known: TransactionImage, endedAs: ProducerIdentity, next: ProducerIdentity,
+        former: ProducerIdentity?, _ decision: inout TransactionDecision
     ) {
-        var everybody = image.transactions[name].map { self.participants(of: name, $0) } ?? []
-        if mutant == .carriedForgotten { everybody.subtract(self.next[name]?.participants ?? []) }
-        let carries = FeatureLevel.carriedParticipants.contains(decision.featureLevel)
-        // Participants that were carried over before the feature level rose are not in the log yet.
-        let unlogged = everybody.subtracting(image.transactions[name]?.participants ?? [])
-        if !carries, !unlogged.isEmpty { log(.joined(unlogged.sorted()), of: name, in: &decision) }
-        log(
-            .ending(
-                commits: commits, endedAs: endedAs, producer: next, former: former,
-                participants: carries ? everybody.sorted() : nil),
-            of: name, in: &decision)
-        self.next[name] = nil
+        let listed = carried.end(name, known, &decision)
+        log(.ending(commits: commits, endedAs: endedAs, producer: next, former: former, participants: listed), of: name, in: &decision)
         deadlines[name]?.at = .distantFuture
         guard let participants = image.transactions[name]?.participants, !participants.isEmpty else {
             return log(.ended, of: name, in: &decision)

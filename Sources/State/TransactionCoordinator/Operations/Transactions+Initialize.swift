@@ -26,7 +26,7 @@ extension Transactions {
             return begin(name, after: nil, former: expected, timeoutMilliseconds, reply, &decision)
         }
         // A retry gets the current identity. A transaction in doubt cannot be this client's, or it would have sent the current identity.
-        if let expected, expected == known.former, known.phase != .ongoing, !(next[name]?.isSure ?? false), known.endedAs == nil {
+        if let expected, expected == known.former, known.phase != .ongoing, !carried.hasBegun(name), known.endedAs == nil {
             return decision.answer(reply, .success(known.producer))
         }
         guard expected == nil || expected == known.producer || (expected == known.former && known.endedAs != nil) else {
@@ -54,7 +54,7 @@ extension Transactions {
     /// - Returns: false if a new producer id is needed and none is available yet. Nothing has changed then.
     func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout TransactionDecision) -> Bool {
         guard let next = mutant == .lastEpochNotRotated ? known.producer.next : successor(of: known.producer) else { return false }
-        beginEnding(commits: false, name, endedAs: known.producer.next, next: next, former: former, &decision)
+        beginEnding(commits: false, name, known, endedAs: known.producer.next, next: next, former: former, &decision)
         return true
     }
 

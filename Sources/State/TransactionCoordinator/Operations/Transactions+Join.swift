@@ -27,10 +27,10 @@ extension Transactions {
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
-        let carries = decision.featureLevel < FeatureLevel.carriedParticipants.upperBound
-        let carried = carries ? participants.subtracting(present).intersection(known.carried) : []
-        let new = participants.subtracting(present).subtracting(carried)
-        guard known.endedAs == nil || new.isEmpty && !carried.isEmpty else {
+        let joining = participants.subtracting(present)
+        let unlogged = CarriedParticipants.among(joining, of: known, at: decision.featureLevel)
+        let new = joining.subtracting(unlogged)
+        guard known.endedAs == nil || new.isEmpty && !unlogged.isEmpty else {
             return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
                 transactions.join(name, producer, participants, reply: reply, &decision)
             }
@@ -38,10 +38,7 @@ extension Transactions {
         let growth = TransactionFootprint(name, participants: present.count + new.count).bytes - TransactionFootprint(name, known).bytes
         guard memory.admits(growth, for: name, by: nil) else { return decision.answer(reply, .failure(.policyViolation)) }
         begin(name, known, at: decision)
-        if !carried.isEmpty {
-            next[name, default: NextTransaction(participants: [], startedAt: decision.wallTime)].participants.formUnion(carried)
-            next[name]?.isSure = true
-        }
+        carried.add(unlogged, to: name, at: decision.wallTime)
         if !new.isEmpty { log(.joined(new.sorted()), of: name, in: &decision) }
         decision.answer(reply, .success(open(name, image.transactions[name] ?? known)))
     }
@@ -54,26 +51,29 @@ extension Transactions {
         recoveryFence.fenceIfRestored(&decision)
         let answer = find(name, producer).flatMap { known -> TransactionAnswer in
             // The caller is about to write, so a transaction in doubt has certainly begun.
-            if next[name] != nil { begin(name, known, at: decision) }
-            return known.endedAs != nil && next[name] == nil ? .failure(.concurrentTransactions) : .success(open(name, known))
+            if carried.mayHaveBegun(name) { begin(name, known, at: decision) }
+            return known.endedAs != nil && !carried.mayHaveBegun(name) ? .failure(.concurrentTransactions) : .success(open(name, known))
         }
         decision.answer(reply, answer)
     }
 
     /// Called before a write in the transaction. The first write starts the transaction timeout.
     private func begin(_ name: String, _ known: TransactionImage, at decision: TransactionDecision) {
-        guard known.phase != .ongoing, !(next[name]?.isSure ?? false) else { return }
+        guard known.phase != .ongoing, !carried.hasBegun(name) else { return }
         watch(name, for: .milliseconds(Int64(known.timeoutMilliseconds)), at: decision.now)
-        next[name]?.isSure = true
+        carried.noteBegun(name)
     }
 
     private func open(_ name: String, _ known: TransactionImage) -> OpenTransaction {
         OpenTransaction(number: known.serial + 1, participants: participants(of: name, known))
     }
 
+    /// Whether the producer has, or may have, a transaction that is not yet committed or aborted.
+    func isOpen(_ name: String, _ transaction: TransactionImage) -> Bool { transaction.phase == .ongoing || carried.mayHaveBegun(name) }
+
     /// The participants of the transaction that is not yet committed or aborted.
     func participants(of name: String, _ known: TransactionImage) -> Set<RaftGroupID> {
-        (known.phase == .ongoing ? known.participants : []).union(next[name]?.participants ?? [])
+        (known.phase == .ongoing ? known.participants : []).union(carried.participants(of: name))
     }
 
     func find(_ name: String, _ producer: ProducerIdentity) -> Result<TransactionImage, ErrorCode> {

@@ -33,8 +33,8 @@ extension Transactions {
             } else if known.endedAs != nil {
                 // The previous transaction's markers are still being written, and only one transaction can end at a time.
                 watch(name, for: Self.retryPause, at: decision.now)
-            } else if known.phase != .ongoing, let open = next[name], !open.isSure {
-                resolve(name, known, open, &decision)
+            } else if known.phase != .ongoing, carried.isInDoubt(name) {
+                carried.resolve(name, known, &decision)
             } else {
                 abortLate(name, known, &decision)
             }

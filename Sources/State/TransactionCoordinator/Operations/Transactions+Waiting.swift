@@ -1,15 +1,6 @@
 import Coordination
-package import Environment
+import Environment
 import KafkaProtocol
-
-/// Leader-only state of a producer's next transaction: the carried-over participants, which joined it without a log record.
-struct NextTransaction {
-    var participants: Set<RaftGroupID>
-    var startedAt: WallTime
-    /// False if it is unknown whether the transaction began under the previous leader. Until that is resolved, all carried-over Raft groups
-    /// count as participants.
-    var isSure = true
-}
 
 /// A request that waits until all markers of the previous transaction are written.
 struct WaitingForOutcome {
@@ -23,13 +14,6 @@ struct WaitingForOutcome {
 extension Transactions {
     /// Requests wait here because a client's retry backoff is longer than most markers take.
     private static let outcomeWaitMax: Duration = .seconds(1)
-    /// Records of a transaction that a previous leader admitted reach their participants within half of this time, or never.
-    private static let doubtMin: Duration = .seconds(4)
-    /// The interval between queries about the same transaction in doubt.
-    private static let doubtPause: Duration = .seconds(1)
-
-    /// Whether the producer has, or may have, a transaction that is not yet committed or aborted.
-    func isOpen(_ name: String, _ transaction: TransactionImage) -> Bool { transaction.phase == .ongoing || next[name] != nil }
 
     /// Parks a request until the previous transaction's markers are written. `perform` then runs, and must respond through `reply`.
     func afterOutcome<Value>(
@@ -58,35 +42,5 @@ extension Transactions {
             waiting[name] = left.isEmpty ? nil : left
             for late in all where late.until <= decision.now { late.refuse(&decision) }
         }
-    }
-
-    // MARK: - After a leader change
-
-    /// Marks the next transaction as in doubt: it may have begun under the previous leader without a log record.
-    func doubt(_ name: String, _ transaction: TransactionImage, at now: Instant) {
-        guard transaction.phase != .ongoing, !transaction.carried.isEmpty else { return }
-        next[name] = NextTransaction(participants: transaction.carried, startedAt: transaction.changedAt, isSure: false)
-        watch(name, for: max(Self.doubtMin, .milliseconds(Int64(transaction.timeoutMilliseconds))), at: now)
-    }
-
-    /// A transaction in doubt has timed out, if it began at all. Queries the participants that would have its records.
-    func resolve(_ name: String, _ transaction: TransactionImage, _ open: NextTransaction, _ decision: inout TransactionDecision) {
-        let doubtful = DoubtfulTransaction(
-            name: name, number: transaction.serial + 1, producerID: transaction.producer.id, participants: open.participants.sorted())
-        watch(name, for: Self.doubtPause, at: decision.now)
-        decision.emit(.queryParticipants(doubtful))
-    }
-
-    /// Handles a participant's response to ``TransactionEffect/queryParticipants(_:)``.
-    package func participantResponded(
-        _ doubtful: DoubtfulTransaction, isOpen: Bool, in participant: RaftGroupID, _ decision: inout TransactionDecision
-    ) {
-        let name = doubtful.name
-        guard let known = image.transactions[name], known.serial + 1 == doubtful.number, let open = next[name], !open.isSure,
-            known.phase != .ongoing, known.endedAs == nil
-        else { return }
-        guard !isOpen else { return abortLate(name, known, &decision) }
-        next[name]?.participants.remove(participant)
-        if next[name]?.participants.isEmpty ?? false { next[name] = nil }
     }
 }

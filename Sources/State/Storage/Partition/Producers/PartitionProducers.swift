@@ -219,9 +219,7 @@ package final class PartitionProducers {
         if partition.replica.featureLevel >= FeatureLevel.evictionByOffset, partition.mutant != .producersEvictedByTimestamp {
             partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
-            // Older nodes can only expire by timestamp. All producers with the same timestamp go together.
-            let newest = idle.map(\.lastTimestamp).sorted()[idle.count / 8]
-            partition.proposeQuietly(ProducerCommand.expireProducers(before: min(newest, .max - 1) + 1))
+            partition.proposeQuietly(ProducerCommand.evictingByTimestamp(oldestEighthOf: idle))
         }
     }
 }
