@@ -314,7 +314,7 @@ let package = Package(
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "TieredStorage", "ArchiveRestore", bytes,
+                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),

@@ -12,3 +12,23 @@ public func invariant(
 public func violated(_ law: String, file: StaticString = #fileID, line: UInt = #line) -> Never {
     fatalError("invariant violated: \(law) (\(file):\(line))", file: file, line: line)
 }
+
+/// Collects the violations of invariants that only the simulator and tests check: those that are expensive, and those that a peer's bytes
+/// or stored data could break, so that they must not stop a node.
+package struct InvariantAudit: Sendable {
+    /// The broken rules, each once.
+    package private(set) var violations: [String] = []
+
+    package init() {}
+
+    package mutating func check(_ holds: Bool, _ rule: String) {
+        if !holds, !violations.contains(rule) { violations.append(rule) }
+    }
+
+    /// Checks each element against the next.
+    package mutating func checkOrder<Elements: Collection>(
+        of elements: Elements, _ rule: String, by precedes: (Elements.Element, Elements.Element) -> Bool
+    ) {
+        check(zip(elements, elements.dropFirst()).allSatisfy { precedes($0.0, $0.1) }, rule)
+    }
+}

@@ -42,6 +42,7 @@ extension Journal {
         let bytes = batches.reduce(0) { $0 + $1.bytes }
         let (more, sync) = shared.withLock { shared in
             shared.waitingBytes -= bytes
+            invariant(shared.waitingBytes >= 0, "a journal batch must be flushed only once")
             let sync = Duration.nanoseconds(statistics.syncs.sum - shared.statistics.syncs.sum)
             shared.statistics = statistics
             shared.preparedBytes = prepared

@@ -74,6 +74,9 @@ struct JournalSimulation {
             try hear(opened)
             if opened.client.failure != nil { break }
         }
+        var audit = InvariantAudit()
+        if mutant == nil { JournalInvariants.check(opened.journal, &audit) }
+        if let rule = audit.violations.first { throw Violation(description: rule) }
         if opened.client.failure == nil, random.chance(0.2) { try closeCleanly(opened) }
         disk = random.chance(0.7) ? disk.crash() : disk.kill()
         disk.faults.capacity = .max

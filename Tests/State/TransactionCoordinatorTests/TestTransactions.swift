@@ -46,7 +46,13 @@ final class TestTransactions {
             for answer in decision.answers { answer(.outcomeUnknown) }
             return changeLeader()
         }
-        for record in decision.records { committed.replay(read(record)) }
+        var audit = InvariantAudit()
+        for record in decision.records {
+            TransactionInvariants.check(record, on: committed, &audit)
+            committed.replay(read(record))
+        }
+        if committed.transactions.count < 20 { TransactionInvariants.check(logic, &audit) }
+        #expect(audit.violations.isEmpty)
         #expect(committed == logic.image, "the pending image is what the log says")
         let before = doubted.count
         for effect in decision.effects {
@@ -62,6 +68,12 @@ final class TestTransactions {
                 perform { $0.participantResponded(doubtful, isOpen: isOpen, in: participant, &$1) }
             }
         }
+    }
+
+    /// Commits a record that an election has logged. The logic sees it only after ``changeLeader()``.
+    func commitWithoutLeader(_ record: TransactionRecord) {
+        let time = WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000)
+        committed.replay(read(TransactionRecord(record.name, at: time, record.change)))
     }
 
     private func read(_ record: TransactionRecord) -> TransactionRecord {

@@ -10,7 +10,7 @@ import Testing
 
     private func recover() throws {
         let record = try #require(TransactionsImage.recordOfUncleanElection(at: WallTime(milliseconds: 5), featureLevel: host.level))
-        host.perform { $0.log(record.change, of: record.name, in: &$1) }
+        host.commitWithoutLeader(record)
         host.changeLeader()
         host.advance(.zero)
     }

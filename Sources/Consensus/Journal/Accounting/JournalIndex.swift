@@ -117,8 +117,8 @@ struct JournalIndex: Sendable {
         }
     }
 
-    private static let hardStateLength = RecordFormat.headerBytes + RecordFormat.hardStateBytes
-    private static let markLength = RecordFormat.headerBytes + RecordFormat.markBytes
+    static let hardStateLength = RecordFormat.headerBytes + RecordFormat.hardStateBytes
+    static let markLength = RecordFormat.headerBytes + RecordFormat.markBytes
 
     private mutating func slot(_ group: RaftGroupID) -> Int {
         if let slot = slotOf[group] { return slot }

@@ -1,3 +1,5 @@
+import Environment
+
 /// How much of one segment is live.
 struct SegmentUse: Sendable {
     let number: UInt64
@@ -20,5 +22,6 @@ struct SegmentUse: Sendable {
     mutating func died(_ length: Int) {
         liveRecords -= 1
         liveBytes -= Int64(length)
+        invariant(liveRecords >= 0 && liveBytes >= 0, "a journal record must be released only once")
     }
 }

@@ -49,6 +49,7 @@ extension RaftGroup {
     }
 
     private mutating func truncate(from index: LogIndex) {
+        invariant(role == .follower && index > commit, "only a follower may truncate its log, and only uncommitted entries")
         log.truncate(from: index)
         membership.truncate(from: index)
         let last = index.previous

@@ -48,5 +48,4 @@ extension RaftGroup {
         case .activity: return leading.progress[i].isActive ? 1 : 0
         }
     }
-
 }

@@ -26,7 +26,10 @@ extension RaftGroup {
             reported = leadership
             ready.leadership = reported
         }
-        Self.move(&messages, to: &ready.messages, keepsBuffer: !isQuiescent)
+        messages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
+        invariant(applied <= handedToApply && handedToApply <= commit, "only committed entries may be applied")
+        invariant(commit <= log.last.index, "the commit index must not be past the end of the log")
+        invariant(stable <= handedToJournal && handedToJournal <= log.last.index, "only journaled entries of the log may count as durable")
         takeWrite(into: &ready)
         let through = applicable
         log.copy(from: handedToApply.next, through: through, into: &ready.committed)
@@ -60,7 +63,7 @@ extension RaftGroup {
     private mutating func takeWrite(into ready: inout Ready) {
         guard hasUnjournaled || (!boundMessages.isEmpty && !writes.isEmpty) else {
             // Everything that these messages depend on is already durable.
-            return Self.move(&boundMessages, to: &ready.messages, keepsBuffer: !isQuiescent)
+            return boundMessages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
         }
         let last = log.last.index
         ready.token = writes.begin(last: last)
@@ -77,14 +80,16 @@ extension RaftGroup {
             ready.messages += boundMessages.filter(\.isElection)
             boundMessages.removeAll(where: \.isElection)
         }
-        Self.move(&boundMessages, to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
+        boundMessages.move(to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
     }
+}
 
-    /// Moves all messages. With `keepsBuffer`, a small source array keeps its capacity for reuse.
-    private static func move(_ from: inout [RaftMessage], to: inout [RaftMessage], keepsBuffer: Bool) {
-        if from.isEmpty { return }
-        to.append(contentsOf: from)
-        from.removeAll(keepingCapacity: keepsBuffer && from.capacity <= 4)
+extension [RaftMessage] {
+    /// Moves all messages. With `keepsBuffer`, a small array keeps its capacity for reuse.
+    fileprivate mutating func move(to other: inout [RaftMessage], keepsBuffer: Bool) {
+        if isEmpty { return }
+        other.append(contentsOf: self)
+        removeAll(keepingCapacity: keepsBuffer && capacity <= 4)
     }
 }
 

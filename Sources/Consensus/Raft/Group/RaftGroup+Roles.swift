@@ -11,6 +11,7 @@ extension RaftGroup {
 
     /// Becomes a follower in `term`, which must not be below the current term. `leader` is nil if it is unknown.
     mutating func becomeFollower(_ term: Term, leader: VoterID?) {
+        invariant(term >= self.term, "a member's term must never decrease")
         if term != self.term {
             self.term = term
             vote = nil
@@ -52,6 +53,7 @@ extension RaftGroup {
     /// Campaigns in the next term. The vote requests are sent once the term, our vote and the entire log are durable. Otherwise this member
     /// could restart in the same term with a shorter log, and win with votes that were granted for the longer one.
     mutating func becomeCandidate(transfer: Bool = false) {
+        invariant(role != .leader, "a leader must step down before it campaigns")
         role = .candidate
         term = term.next
         vote = id
@@ -81,6 +83,7 @@ extension RaftGroup {
     }
 
     private mutating func becomeLeader() {
+        invariant(role == .candidate, "only a candidate may become the leader")
         role = .leader
         leader = id
         ballots = []

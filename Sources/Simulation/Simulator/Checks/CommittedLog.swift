@@ -24,6 +24,8 @@ final class CommittedLog {
     private var groups = GroupsImage()
     private var transactions = TransactionsImage()
     private var partition: Partition?
+    /// The rules that the committed records of a coordinator shard have broken.
+    private(set) var audit = InvariantAudit()
 
     init(_ group: RaftGroupID) { self.group = group }
 
@@ -80,7 +82,10 @@ final class CommittedLog {
             return
         }
         if !group.isPartition {
-            return group >= .firstOfTransactions ? try extend(&transactions, by: entry) : try extend(&groups, by: entry)
+            if group >= .firstOfTransactions {
+                return try extend(&transactions, by: entry) { TransactionInvariants.check($0, on: $1, &audit) }
+            }
+            return try extend(&groups, by: entry) { GroupInvariants.check($0, on: $1, &audit) }
         }
         let shadow = try shadowPartition()
         guard shadow.replay([entry], at: .origin) == 1 else {
@@ -113,10 +118,15 @@ final class CommittedLog {
     /// Metadata group only: the cluster's current and target feature levels.
     var featureLevels: (now: FeatureLevel, next: FeatureLevel) { (image.featureLevel, image.nextFeatureLevel ?? image.featureLevel) }
 
-    private func extend<Image: CoordinatorImage>(_ image: inout Image, by entry: LogEntry) throws(SimulationFailure) {
+    private func extend<Image: CoordinatorImage>(
+        _ image: inout Image, by entry: LogEntry, check: (Image.Record, Image) -> Void
+    ) throws(SimulationFailure) {
         do throws(EntryCodingError) {
             if entry.kind == .normal {
-                for record in try CoordinatorEntry.read(entry.payload, as: Image.Record.self) { image.replay(record) }
+                for record in try CoordinatorEntry.read(entry.payload, as: Image.Record.self) {
+                    check(record, image)
+                    image.replay(record)
+                }
             }
         } catch {
             throw SimulationFailure(.safety, "group \(group), entry \(entry.index): \(error)")

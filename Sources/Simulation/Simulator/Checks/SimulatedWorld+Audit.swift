@@ -19,8 +19,9 @@ extension SimulatedWorld {
         queue.post(after: Self.auditPause, .audit)
     }
 
-    /// Checks that every replica has the state that results from replaying its log.
+    /// Checks that every replica has the state that results from replaying its log, and keeps its invariants.
     func compareReplicas() throws(SimulationFailure) {
+        try InvariantCheck.run(in: self)
         for node in nodes {
             guard let alive = node.alive else { continue }
             for core in alive.cores {

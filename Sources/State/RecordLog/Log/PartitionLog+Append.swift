@@ -21,7 +21,7 @@ extension PartitionLog {
             try write(pieces[first...], of: run)
         }
         // All writes have succeeded. Nothing below can fail.
-        for run in runs { commit(batches[run.batches], to: run.segment) }
+        for run in runs { commit(batches[run.batches], to: run.segment, at: run.position) }
         for piece in pieces { tail.append(piece) }
         tail.trim(to: configuration.limits.tailBytesMax)
     }
@@ -122,7 +122,8 @@ extension PartitionLog {
         }
     }
 
-    private func commit(_ batches: ArraySlice<LogBatch>, to segment: Segment) {
+    private func commit(_ batches: ArraySlice<LogBatch>, to segment: Segment, at position: Int64) {
+        invariant(position == segment.size, "batches must be written at the end of their segment")
         if segment !== segments.last { segments.append(segment) }
         for batch in batches {
             let size = batch.size

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 package import KafkaProtocol
 import KafkaRecords
 package import NIOCore
@@ -29,6 +29,8 @@ package struct PartitionInspector {
 
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
     package var isToBeRestored: Bool { partition.isToBeRestored }
+
+    package func checkInvariants(_ audit: inout InvariantAudit) { LogInvariants.check(partition.log, &audit) }
 
     /// Reads all segments and verifies their checksums. Blocks.
     package func verifySegments() throws(RecordLogError) { _ = try partition.log.verify() }

@@ -62,6 +62,7 @@ extension Transactions {
         commits: Bool, _ name: String, _ known: TransactionImage, endedAs: ProducerIdentity, next: ProducerIdentity,
         former: ProducerIdentity?, _ decision: inout TransactionDecision
     ) {
+        invariant(known.endedAs == nil, "a transaction must not end before the markers of the previous one are written")
         let listed = carried.end(name, known, &decision)
         log(.ending(commits: commits, endedAs: endedAs, producer: next, former: former, participants: listed), of: name, in: &decision)
         deadlines[name]?.at = .distantFuture

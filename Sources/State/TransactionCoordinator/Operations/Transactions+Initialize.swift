@@ -1,4 +1,5 @@
 package import Coordination
+import Environment
 package import KafkaProtocol
 
 /// The identity that a producer must use from now on, or an error.
@@ -45,6 +46,7 @@ extension Transactions {
         _ reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
     ) {
         guard let next = successor(of: producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
+        invariant(image.transactions[name]?.isOpen != true, "a transactional id must not change its producer while a transaction is open")
         log(.initialized(next, former: former, timeoutMilliseconds: timeoutMilliseconds), of: name, in: &decision)
         decision.answer(reply, .success(next))
     }

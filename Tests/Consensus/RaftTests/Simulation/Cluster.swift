@@ -162,6 +162,11 @@ struct Cluster {
         nodes[i].group?.takeReady(into: &ready)
         guard let group = nodes[i].group else { return }
         if let violation = ready.violation { throw Checker.Failure(description: "\(group.id) stopped: \(violation)") }
+        if mutant == nil, ready.leadership != nil || now % 16 == 0 {
+            var audit = InvariantAudit()
+            RaftInvariants.check(group, &audit)
+            if let rule = audit.violations.first { throw Checker.Failure(description: "\(group.id): \(rule)") }
+        }
         if let leadership = ready.leadership {
             record("node \(i): \(leadership.role) in term \(leadership.term), last \(group.last), commit \(group.commit)")
             if leadership.role == .leader { try checker.elected(group) }

@@ -58,10 +58,14 @@ final class TestCoordinator {
         var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: featureLevel)
         operation(logic, &decision)
         confirmedLeadership = decision.confirmsLeadership
+        var audit = InvariantAudit()
         for record in decision.records {
+            GroupInvariants.check(record, on: committed, &audit)
             committed.replay(record)
             log.append(record)
         }
+        if comparesImages, mutant == nil { GroupInvariants.check(logic, &audit) }
+        if mutant == nil, !audit.violations.isEmpty { Issue.record("\(audit.violations)") }
         if comparesImages { #expect(committed == logic.image, "the pending image is what the log says") }
         if comparesImages, !decision.records.isEmpty { expectCountedMembers() }
         for case .assign(let job) in decision.immediateEffects { jobs.append(job) }

@@ -65,6 +65,9 @@ final class LogRun {
     func run(steps: Int) throws {
         for _ in 0..<steps {
             try step()
+            var audit = InvariantAudit()
+            LogInvariants.check(log, &audit)
+            try require(audit.violations.isEmpty, "\(audit.violations)")
         }
         try crash()
         try readEverything()

@@ -126,6 +126,7 @@ final class LiveGroup {
         guard member.awaitsSync != awaits else { return }
         member.awaitsSync = awaits
         unsynced += awaits ? 1 : -1
+        invariant(unsynced >= 0, "a member's SyncGroup must be counted only once")
     }
 
     func addPending(_ member: PendingMember, id: String) {

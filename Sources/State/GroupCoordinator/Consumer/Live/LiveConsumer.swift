@@ -142,6 +142,7 @@ final class LiveConsumerGroup {
         guard let held = member.held else { return nil }
         member.held = nil
         heldHeartbeats -= 1
+        invariant(heldHeartbeats >= 0, "a heartbeat must be released by the group that holds it")
         return held
     }
 

@@ -1,0 +1,17 @@
+package import Environment
+
+/// What holds for a partition's log between any two calls, even if its files are damaged.
+package enum LogInvariants {
+    package static func check(_ log: PartitionLog, _ audit: inout InvariantAudit) {
+        audit.check(0 <= log.startOffset && log.startOffset <= log.endOffset, "the log start offset must not be past the log end offset")
+        var end: Int64 = 0
+        for segment in log.segments {
+            audit.check(end <= segment.baseOffset && segment.baseOffset <= segment.endOffset, "segments must ascend without overlap")
+            audit.check(segment.durableSize <= segment.size, "a segment cannot have more durable bytes than bytes")
+            audit.check(!log.obsolete.contains(segment.id), "a segment of the log must not be listed for deletion")
+            end = segment.endOffset
+        }
+        audit.check(end <= log.endOffset, "no segment may end past the log end offset")
+        audit.check(EpochTable(log.epochs.entries) != nil, "leader epochs and their start offsets must ascend")
+    }
+}
