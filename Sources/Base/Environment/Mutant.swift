@@ -140,26 +140,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case unarchivedDropped
     /// An object whose upload failed counts as archived.
     case unsentCountsAsArchived
-    /// A cluster keeps writing to an archive that another cluster has taken over.
-    case formerOwnerKeepsWriting
-    /// A leader deletes objects on the strength of an earlier check that its cluster owns the archive.
-    case ownerNotConfirmedBeforeDeleting
-    /// A leader deletes objects that the partition's manifest still names.
-    case deletedBeforeManifest
-    /// A leader finds obsolete objects only by listing them.
-    case obsoleteObjectsOnlyListed
-    /// A new leader waits the whole delay again before it uploads the records that it has inherited.
-    case archiveDelayRestarted
-    /// A new leader does not write the lost pages of a partition's manifest again.
-    case lostManifestPageKept
-    /// A cluster that was started from a backup counts as the archive's owner, although the original has moved the mark since.
-    case archiveMarkIgnored
-    /// A leader overwrites a partition's manifest that names objects which it does not know.
-    case newerManifestOverwritten
-    /// A new owner deletes its predecessor's objects and manifests at once, so that the restore cannot be repeated.
-    case inheritedObjectsDeletedAtOnce
-    /// A leader deletes merged objects at once, although a rehearsal still reads them.
-    case replacedObjectsDeletedAtOnce
     /// A restore treats objects that were uploaded but never logged as part of the partition.
     case leftoversRestored
     /// A restore keeps the transactions that committed after the recovery point.
@@ -168,8 +148,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case recoveryPointWithoutHold
     /// A recovery point is published before its records are in the archive.
     case recoveryPointBeforeUpload
-    /// The archive is compacted with records that a restore to the recovery point drops.
-    case compactionPassesRecoveryPoint
     /// Tombstones are removed once all replicas are compacted, although the archive still has the records that they delete.
     case tombstonesGoBeforeArchive
     /// Published records count as stored while the other system has them only in memory.

@@ -4,6 +4,13 @@ package enum RetiredMutants {
     package static func suite(replacing name: String) -> String? { namesBySuite.first { $0.value.contains(name) }?.key }
 
     private static let namesBySuite: [String: [String]] = [
+        "ArchiveBackupTests": ["archiveMarkIgnored", "newerManifestOverwritten"],
+        "ArchiveKeepingTests": ["inheritedObjectsDeletedAtOnce", "replacedObjectsDeletedAtOnce"],
+        "ArchiveOwnerTests": [
+            "formerOwnerKeepsWriting", "ownerNotConfirmedBeforeDeleting", "deletedBeforeManifest", "obsoleteObjectsOnlyListed",
+            "lostManifestPageKept",
+        ],
+        "ArchiveUploadTests": ["archiveDelayRestarted"],
         "CatchUpTests": ["snapshotOutrun", "takeoverHidesLaggingReplicas"],
         "CheckpointNameTests": ["checkpointNameNotSynced"],
         "ClusterRegressionTests": [
@@ -14,6 +21,7 @@ package enum RetiredMutants {
         "ErasureTests": ["erasedJournalFileRecycled"],
         "LeaseTests": ["leaseHeldAgainstLeader"],
         "PartitionRegressionTests": ["epochEntryNotCounted", "emptyPartitionAcceptsAnySequence", "markerEndsNextTransaction"],
+        "RecoveryPointTests": ["compactionPassesRecoveryPoint"],
         "SimulatorRegressionTests": ["disconnectLostWhilePaused", "deletedPartitionChecked", "deletedArchiveChecked"],
         "SingleAddressTests": ["forwardedBatchOvertakes", "forwardedBatchRepeated", "forwardedPrincipalLost", "forwardedAfterPause"],
         "SleepTests": ["learnerNeverAsksForLeader"],

@@ -1,21 +1,9 @@
 package import Environment
 
 extension Simulation {
-    /// Whether the cluster simulation is expected to catch a mutant. The others need a coincidence that only a component's simulation or a
-    /// scripted test reaches often enough. Raft's own simulation catches `commitOlderTerm` and `newcomerVotes`.
-    package static func catches(_ mutant: Mutant) -> Bool {
-        switch mutant {
-        case .commitOlderTerm, .newcomerVotes: false
-        // A scripted test catches this.
-        case .compactionPassesRecoveryPoint: false
-        // `ArchiveOwnerTests` and `ArchiveUploadTests` catch these.
-        case .formerOwnerKeepsWriting, .ownerNotConfirmedBeforeDeleting, .deletedBeforeManifest, .obsoleteObjectsOnlyListed,
-            .archiveDelayRestarted, .lostManifestPageKept, .archiveMarkIgnored, .newerManifestOverwritten, .inheritedObjectsDeletedAtOnce,
-            .replacedObjectsDeletedAtOnce:
-            false
-        default: true
-        }
-    }
+    /// Whether the cluster simulation is expected to catch a mutant. The others need a coincidence that only Raft's own simulation reaches
+    /// often enough.
+    package static func catches(_ mutant: Mutant) -> Bool { mutant != .commitOlderTerm && mutant != .newcomerVotes }
 
     /// Tunes the profile for a mutant. Some mutants show only when several unlikely events coincide.
     static func weather(for mutant: Mutant?, _ profile: inout Profile) {
