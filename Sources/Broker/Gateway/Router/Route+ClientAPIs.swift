@@ -18,8 +18,7 @@ extension Route {
 
         // Produce
         Route {
-            InitProducerIdHandler(
-                localNode: $0.shared.localNode, cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, producerIDs: $0.producerIDs)
+            InitProducerIdHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, producerIDs: $0.producerIDs)
         },
         Route {
             ProduceHandler(

@@ -14,8 +14,6 @@ import TransactionCoordinator
 struct InitProducerIdHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule { $0.start($0.coordinators.initProducerID) }
-
-    let localNode: LocalNode
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let producerIDs: ProducerIDBlock
