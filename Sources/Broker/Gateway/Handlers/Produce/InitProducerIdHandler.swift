@@ -14,6 +14,7 @@ import TransactionCoordinator
 struct InitProducerIdHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule { $0.start($0.coordinators.initProducerID) }
+
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let producerIDs: ProducerIDBlock
