@@ -12,7 +12,9 @@ public enum PipeConnector {
     public static func connect(
         to address: BrokerAddress, on loop: any EventLoop, options: ClientOptions
     ) -> EventLoopFuture<NIOLoopBound<RequestPipe>> {
-        ClientBootstrap(group: loop)
+        // One pipe for each address that is tried. The pipeline cannot be asked later: it is empty if the server has closed at once.
+        let pipes = NIOLoopBoundBox.makeEmptyBox(valueType: [ObjectIdentifier: RequestPipe].self, eventLoop: loop)
+        return ClientBootstrap(group: loop)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.maxMessagesPerRead, value: 16)
             .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1024, initial: 4096, maximum: 256 << 10))
@@ -23,14 +25,14 @@ public enum PipeConnector {
                     try options.tls?.secure(
                         channel, host: address.host, secured: { pipe.certificate = $0 }, failed: { pipe.handshakeFailed($0) })
                     try channel.pipeline.syncOperations.addHandler(pipe)
+                    pipes.value = (pipes.value ?? [:]).merging([ObjectIdentifier(channel): pipe]) { _, new in new }
                 }
             }
             .connect(resolving: address.host, port: address.port, on: loop)
             .flatMapErrorThrowing { throw KafkaClientError.cannotConnect(to: "\(address)", reason: ConnectFailure($0)) }
-            .flatMap { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    NIOLoopBound(try channel.pipeline.syncOperations.handler(type: RequestPipe.self), eventLoop: channel.eventLoop)
-                }
+            .flatMapThrowing { channel in
+                guard let pipe = pipes.value?[ObjectIdentifier(channel)] else { preconditionFailure("every channel is initialised") }
+                return NIOLoopBound(pipe, eventLoop: loop)
             }
             .flatMap { pipe in
                 let known = loop.makePromise(of: Void.self)
