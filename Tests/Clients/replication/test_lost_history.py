@@ -247,6 +247,56 @@ def test_a_damaged_record_of_witnesses_needs_no_operator(new_cluster: NewCluster
     expect(cluster, values)
 
 
+@pytest.mark.parametrize("keep", ["cluster", "backup"])
+def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_history(new_cluster: NewCluster, keep: str) -> None:
+    cluster = new_cluster(1)
+    node = cluster.nodes[0]
+    node.martlet("topics", "create", "t", "--partitions", "1")
+    values = write(cluster, "early")
+    old = snapshot(cluster, node)
+    others = [cluster.add(), cluster.add()]
+    until_witnessed(cluster)
+    until("all nodes vote", lambda: "Raft group 0: voters 1, 2, 3" in (node.directory / "node.log").read_text())
+    until_healthy(cluster)
+    later = write(cluster, "later")
+    node.stop()
+    # The others have a controller of their own, and so do not ask the backup to admit them.
+    others[0].martlet("topics", "create", "without-node-1", "--replication-factor", "3")
+    newer = data(node).rename(node.directory / "newer")
+    old.rename(data(node))
+    for other in others:
+        cluster.pause(other)
+    node.start()
+    for other in others:
+        cluster.resume(other)
+    refuses_to_run(node, "[outdated_backup]")
+    refuses_to_run(node, RETIRED)
+    others[0].martlet("topics", "create", "after-the-backup", "--replication-factor", "3")
+    for other in others:
+        other.kill()
+    if keep == "cluster":
+        mount(node, newer)
+        values += later
+    else:
+        for other in others:
+            shutil.rmtree(data(other))
+        node.arguments.append("--accept-data-loss")
+    cluster.start()
+    until_healthy(cluster)
+    expect(cluster, values + write(cluster, "last"))
+
+
+def test_nodes_that_joined_a_single_node_find_each_other_after_a_restart(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(1)
+    others = [cluster.add(), cluster.add()]
+    until("all nodes vote", lambda: "Raft group 0: voters 1, 2, 3" in (cluster.nodes[0].directory / "node.log").read_text())
+    until_healthy(cluster)
+    for node in [*others, cluster.nodes[0]]:
+        node.stop()
+    cluster.start()
+    until_healthy(cluster)
+
+
 def test_the_only_voter_waits_for_its_peer_before_it_leads_from_a_backup(new_cluster: NewCluster) -> None:
     cluster = new_cluster(1)
     node = cluster.nodes[0]

@@ -13,27 +13,23 @@ extension Node {
     /// Passes each message of a peer's frame, in order, to the core that owns its Raft group.
     package func receive(_ frame: PeerFrame, from peer: NodeID) {
         guard !ClusterEpoch(self).isRetired(peer) else { return }
-        if nodes.heard(peer, at: environment.clock.now) { came(peer) }
-        if !frame.messages.isEmpty || !frame.snapshots.isEmpty, gate.admits(frame, from: peer), !isFromForgottenCluster(frame, peer) {
-            spread(frame, from: peer)
+        guard !isUncheckedStranger(peer) else {
+            // Only notifications pass, because the report is one.
+            for case .request(0, let bytes) in frame.notes { _ = peerHandlers.handle(bytes, from: peer) { _ in } }
+            // Wakes the home core, which sends no heartbeats while the node is alone.
+            return inboxes[home].post { _ in }
         }
+        if nodes.heard(peer, at: environment.clock.now) { came(peer) }
+        if !frame.messages.isEmpty || !frame.snapshots.isEmpty, gate.admits(frame, from: peer) { spread(frame, from: peer) }
         for note in frame.notes { take(note, from: peer) }
     }
 
-    /// Whether a peer leads or campaigns although this node believes that it is alone, as it does in a backup from before the cluster grew.
-    /// The peer's ``HistoryReport`` must then come first.
-    private func isFromForgottenCluster(_ frame: PeerFrame, _ peer: NodeID) -> Bool {
-        guard !gate.isEnabled, !gate.hasCleared(peer) else { return false }
+    /// Whether this node started alone, and has not yet exchanged a ``HistoryReport`` with an unregistered peer. The peer may be new, or
+    /// this node may be a backup from before the cluster grew. Until that is known, the peer does not count as live and is not admitted.
+    func isUncheckedStranger(_ peer: NodeID) -> Bool {
+        guard !gate.isEnabled, !gate.hasCleared(peer), founders == [identity.voter] else { return false }
         let image = gateway.metadata.current
-        guard image.featureLevel >= .journalWitnesses, image.nodes.count == 1, image.voter(on: configuration.id) == identity.voter else {
-            return false
-        }
-        return frame.messages.contains { each in
-            switch each.message.kind {
-            case .preVoteResponse, .voteResponse, .appendResponse, .heartbeatResponse, .snapshotResponse: false
-            case .preVote, .vote, .append, .heartbeat, .snapshotOffer, .timeoutNow: true
-            }
-        }
+        return image.featureLevel >= .journalWitnesses && image.nodes[peer] == nil
     }
 
     func spread(_ frame: PeerFrame, from peer: NodeID) {

@@ -45,7 +45,8 @@ final class PeerHeartbeats: CoreService {
         let first = (context.node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
         let met: [NodeID] = context.node.acquaintances.map(\.node)
-        return Set(known).union(first).union(met).subtracting([context.nodeID]).sorted()
+        let strangers = context.node.gateway.peerVoters.withLock { $0.keys }.filter(context.node.isUncheckedStranger)
+        return Set(known).union(first).union(met).union(strangers).subtracting([context.nodeID]).sorted()
     }
 }
 
@@ -53,14 +54,22 @@ final class PeerHeartbeats: CoreService {
 final class PeerAddressUpdater: CoreService {
     private let node: Node
 
-    init(_ node: Node) { self.node = node }
+    init(_ node: Node) {
+        self.node = node
+        // A configured address may be newer than the checkpoint's.
+        if let image = node.metadataCheckpoint?.image { passAddresses(of: image, to: node.peers.learnIfUnknown) }
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         guard delta.nodesChanged else { return }
         node.peers.agreed(featureLevel: image.featureLevel)
+        passAddresses(of: image, to: node.peers.learn)
+    }
+
+    private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
         for other in image.nodesInOrder where other.id != node.configuration.id {
             guard let endpoint = other.endpoint(listener: Endpoint.peers) else { continue }
-            node.peers.learn(other.id, host: endpoint.host, port: Int(endpoint.port))
+            learn(other.id, endpoint.host, Int(endpoint.port))
         }
     }
 }

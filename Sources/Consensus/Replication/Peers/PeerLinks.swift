@@ -14,6 +14,9 @@ public protocol PeerLinks: Sendable {
     /// Sets a node's address. Called again whenever the metadata may have changed it.
     func learn(_ node: NodeID, host: String, port: Int)
 
+    /// Sets a node's address, unless one is set already.
+    func learnIfUnknown(_ node: NodeID, host: String, port: Int)
+
     /// Sets the cluster's feature level. Nodes that do not support it are rejected.
     func agreed(featureLevel: FeatureLevel)
 
@@ -32,6 +35,8 @@ extension PeerLinks {
 
     /// The default for transports that need no addresses.
     public func learn(_ node: NodeID, host: String, port: Int) {}
+
+    public func learnIfUnknown(_ node: NodeID, host: String, port: Int) {}
 
     /// The default for transports that accept no new nodes.
     public func agreed(featureLevel: FeatureLevel) {}

@@ -109,6 +109,10 @@ package final class PeerMesh: PeerLinks {
 
     package func learn(_ node: NodeID, host: String, port: Int) { connect(to: PeerAddress(node: node, host: host, port: port)) }
 
+    package func learnIfUnknown(_ node: NodeID, host: String, port: Int) {
+        post { if $0.peers[node]?.address == nil { $0.connect(to: PeerAddress(node: node, host: host, port: port)) } }
+    }
+
     /// Closes the connections to a node, and stops dialling it. The node can still connect to this one.
     package func forget(_ node: NodeID) { post { $0.forget(node) } }
 
