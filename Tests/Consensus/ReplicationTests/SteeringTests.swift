@@ -7,7 +7,7 @@ import Testing
 /// How a group comes to the members that it shall have.
 @Suite struct SteeringTests {
     /// A group of three whose nodes hear each other.
-    private func group() throws -> (leader: TestNode, others: [TestNode]) {
+    private func group(responding: Int = 3) throws -> (leader: TestNode, others: [TestNode]) {
         let first = Configuration(voters: (1...3).map { VoterID(node: NodeID($0), directory: UInt64($0)) })
         let nodes = try (1...3).map { try TestNode($0, first: first, limits: Limits(), seed: UInt64($0)) }
         for node in nodes {
@@ -18,9 +18,9 @@ import Testing
         let replica = try #require(leader.replica)
         replica.raft.campaign(prompt: true)
         leader.core?.markDirty(replica)
-        run(nodes, turns: 100) { leader.core?.isLed(TestNode.group) == true }
+        run(Array(nodes.prefix(responding)), turns: 100) { leader.core?.isLed(TestNode.group) == true }
         #expect(leader.core?.isLed(TestNode.group) == true)
-        run(nodes, turns: 20)
+        if responding == nodes.count { run(nodes, turns: 20) }
         return (leader, nodes.filter { $0 !== leader })
     }
 
@@ -31,6 +31,19 @@ import Testing
                 for (to, frame) in node.world.takeSent() { nodes.first { $0.id.node == to }?.core?.receive(frame) }
             }
         }
+    }
+
+    @Test func aReplicaOfANewGroupIsInSyncUntilItsFirstResponseIsOverdue() throws {
+        let (leader, others) = try group(responding: 2)
+        let core = try #require(leader.core)
+        func lacking() -> [NodeID]? {
+            core.look(for: [leader.id] + others.map(\.id), of: TestNode.group, renewed: [])
+            return core.lacking[TestNode.group]
+        }
+        #expect(lacking() == nil)
+        let end = leader.world.now + .seconds(3)
+        run([leader, others[0]], turns: 10_000) { leader.world.now >= end }
+        #expect(lacking() == [others[1].id.node])
     }
 
     @Test func aGroupDoesNotComeToVotersThatAreAway() throws {

@@ -45,7 +45,7 @@ final class PeerHeartbeats: CoreService {
         let first = (context.node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
         let met: [NodeID] = context.node.acquaintances.map(\.node)
-        let strangers = context.node.gateway.peerVoters.withLock { $0.keys }.filter(context.node.isUncheckedStranger)
+        let strangers = context.node.peerVoters.all.keys.filter(context.node.isUncheckedStranger)
         return Set(known).union(first).union(met).union(strangers).subtracting([context.nodeID]).sorted()
     }
 }

@@ -80,7 +80,9 @@ extension ReplicationCore {
         guard let replica = replicas[group] else { return }
         let voters = replica.configuration.voters
         let absent = wanted.filter {
-            $0 != voter && (renewed.contains($0.node) || !voters.contains($0) || !isClose($0, in: replica))
+            $0 != voter
+                && (renewed.contains($0.node) || !voters.contains($0)
+                    || !(isClose($0, in: replica) || replica.isStarting($0, lagMax: Self.lagMax)))
         }
         if !absent.isEmpty { lacking[group] = absent.map(\.node) }
     }

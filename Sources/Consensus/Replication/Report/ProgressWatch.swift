@@ -109,4 +109,10 @@ extension Replica {
         guard let follower = waits?.followers.first(where: { $0.id == member.id }), member.match < last else { return .zero }
         return follower.wait.time
     }
+
+    /// Whether the group is new, and a live member's first response is not overdue. As in Kafka, a new partition starts fully replicated.
+    func isStarting(_ member: VoterID, lagMax: UInt64) -> Bool {
+        guard last.rawValue <= lagMax, let status = peek({ $0.isFirstLeader ? $0.replica(member) : nil }) else { return false }
+        return status.match == .zero && core.presence.isHere(member.node) && lagTime(of: status) == .zero
+    }
 }
