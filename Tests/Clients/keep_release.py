@@ -82,14 +82,14 @@ def groups(cluster: Cluster, client: Confluent) -> None:
         static, leaving = members.member(instance="static-1"), members.member()
         for count, member in enumerate((static, leaving), 1):
             member.wait("ready")
-            member.tell("join")
+            member.send_command("join")
             members.wait_shared([static, leaving][:count])
         leaving.leave()
         members.wait_shared([static])
         static.kill()
         again = members.member(instance="static-1")
         again.wait("ready")
-        again.tell("join")
+        again.send_command("join")
         members.wait_shared([again])
     client.delete_topic("gone")
 

@@ -14,7 +14,7 @@ package struct NodeConfiguration: Sendable {
     /// Broker settings under Kafka's names, validated.
     package var settings: [String: String] = [:]
     /// The authentication rules of each listener that requires authentication.
-    package var logins: [ListenerName: LoginRules] = [:]
+    package var logins: [ListenerName: SaslSettings] = [:]
     /// The authorizer's settings, such as the super users; nil disables authorization.
     package var authorization: Authorizer.Settings?
     /// The listeners and security settings that the node registers; nil: it registers none, and is not compared with the other nodes.

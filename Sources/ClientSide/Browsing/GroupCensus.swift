@@ -198,13 +198,15 @@ package struct GroupCensus: Sendable {
                     var request = OffsetFetchRequest()
                     request.groups = asked.map { index in .with { ($0.groupId, $0.topics) = (groups[index].name, nil) } }
                     // Later versions identify topics by id instead of by name.
-                    let answers = try await client.send(request, to: .node(node), newest: 9).groups
-                    guard answers.count == asked.count else { throw .invalid("it is too old to return those of several groups (KIP-709)") }
-                    for (index, answer) in zip(asked, answers) {
-                        if answer.errorCode.isNone {
-                            committed[index] = answer.topics
-                        } else if answer.errorCode != .groupAuthorizationFailed {
-                            problems.insert("node \(node) did not return the offsets of some groups: \(answer.errorCode.message)")
+                    let responses = try await client.send(request, to: .node(node), newest: 9).groups
+                    guard responses.count == asked.count else {
+                        throw .invalid("it is too old to return those of several groups (KIP-709)")
+                    }
+                    for (index, response) in zip(asked, responses) {
+                        if response.errorCode.isNone {
+                            committed[index] = response.topics
+                        } else if response.errorCode != .groupAuthorizationFailed {
+                            problems.insert("node \(node) did not return the offsets of some groups: \(response.errorCode.message)")
                         }
                     }
                 }

@@ -179,8 +179,8 @@ package struct RecordSearch: Sendable {
             try Task.checkCancellation()
             // Do not wait: a fetch with a wait returns empty while its records are being downloaded from tiered storage. A fetch without
             // one returns them.
-            let answers = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
-            if let fetched = try answers[partition]?.get() {
+            let responses = try await client.fetch(topic, from: [partition: offset], wait: .zero, bytesMax: Self.fetchBytes)
+            if let fetched = try responses[partition]?.get() {
                 return try RecordBatch.all(in: fetched.bytes).drop { $0.header.nextOffset <= offset }
             }
             // The user is throttled, so the node delays the next request. End the page early, because a full one could take minutes.

@@ -82,14 +82,14 @@ final class Checkpointer {
         guard let replica = core.replicas[group] else { return }
         replica.checkpointing = false
         replica.machine.finishCheckpoint(mark, outcome)
-        if let failure = outcome.failure, !replica.hasToldOfCheckpoint {
+        if let failure = outcome.failure, !replica.hasLoggedCheckpoint {
             core.environment.log(.error, "checkpoint of Raft group \(group) failed and will be retried: \(failure)")
         }
-        replica.hasToldOfCheckpoint = outcome.failure != nil
+        replica.hasLoggedCheckpoint = outcome.failure != nil
         guard outcome.isDurable else { return }
         replica.checkpointed = mark
         core.submissions.release(group, through: mark.position)
-        core.askForTurn()
+        core.scheduleNextTurn()
     }
 }
 

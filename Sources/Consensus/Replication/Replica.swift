@@ -19,9 +19,9 @@ public final class Replica {
     /// Committed entries that are not applied yet, because the disk is full or a snapshot is being installed.
     var stalled: [LogEntry] = []
     /// Whether the stall for lack of disk space has been logged.
-    var hasToldOfStall = false
+    var hasLoggedStall = false
     /// Whether a checkpoint failure has been logged, and no checkpoint has succeeded since.
-    var hasToldOfCheckpoint = false
+    var hasLoggedCheckpoint = false
     /// The ``Ticker``'s round in which the replica last applied an entry.
     var idleSinceRound = 0
     /// The term of the last applied entry. A leader serves once this is its own term.
@@ -100,7 +100,7 @@ public final class Replica {
     /// Whether the last checkpoint includes the whole log.
     public var isCoveredByCheckpoint: Bool { hasCheckpoint && raft.last.index == checkpointed.index }
     /// Whether the last checkpoint failed, or could not remove its obsolete files.
-    public var hasFailedCheckpoint: Bool { hasToldOfCheckpoint }
+    public var hasFailedCheckpoint: Bool { hasLoggedCheckpoint }
     /// Whether the replica is so far behind that it is fetching a snapshot.
     public var isFetchingSnapshot: Bool { fetch != nil }
     /// The last entry of the log, committed or not.
@@ -207,7 +207,7 @@ extension Replica {
 
     /// Runs blocking disk work on a worker thread, by default the one for reads. `done` receives the result on this core, even if the
     /// replica has been removed by then. The partition may have changed in any way meanwhile.
-    public func offCore<Value: Sendable>(
+    public func runOnWorker<Value: Sendable>(
         on lane: (any Lane)? = nil, _ work: @escaping @Sendable () -> Value, done: @escaping (Value) -> Void
     ) {
         let ticket = core.reads.issue(done)

@@ -147,7 +147,7 @@ public final class ReplicationCore {
         submissions.remove(group) { [inbox] in
             replica.machine.removeFiles { inbox.post { $0.leaving.remove(group) } }
         }
-        askForTurn()
+        scheduleNextTurn()
     }
 
     /// Removes a group from the journal that does not run on this core and never will.
@@ -155,17 +155,17 @@ public final class ReplicationCore {
     public func discard(_ group: RaftGroupID, then: @escaping () -> Void) {
         invariant(replicas[group] == nil, "a running Raft group must be removed, not discarded")
         submissions.remove(group, then: then)
-        askForTurn()
+        scheduleNextTurn()
     }
 
     func markDirty(_ replica: Replica) {
         guard !replica.isDirty else { return }
         replica.isDirty = true
-        if dirty.isEmpty { askForTurn() }
+        if dirty.isEmpty { scheduleNextTurn() }
         dirty.append(replica)
     }
 
-    func askForTurn() {
+    func scheduleNextTurn() {
         if !isBeforeItsPart { environment.cores.wake(core: index) }
     }
 
@@ -189,9 +189,9 @@ public final class ReplicationCore {
         relieveMemory()
         submit(at: now)
         isBeforeItsPart = false
-        if !dirty.isEmpty { askForTurn() }
+        if !dirty.isEmpty { scheduleNextTurn() }
         ticker.resume(at: now)
-        tellLeaders(at: now)
+        announceLeaders(at: now)
         let nextSend = Instant.earliest(outbound.send(by: peers, at: now), announcements.due)
         let nextRetry = Instant.earliest(Instant.earliest(stalledUntil, fetchDue), throttle.nextRelease)
         return Instant.earliest(Instant.earliest(ticker.next, nextSend), Instant.earliest(nextRetry, progress.turn(of: self, at: now)))
@@ -248,12 +248,12 @@ public final class ReplicationCore {
         if count < entries.count {
             replica.stalled = Array(entries[count...])
             stalledUntil = now + Self.stallRetry
-            if !replica.hasToldOfStall {
+            if !replica.hasLoggedStall {
                 environment.log(.error, "Raft group \(replica.group): its files cannot be written; committed entries wait in the journal")
             }
-            replica.hasToldOfStall = true
-        } else if replica.hasToldOfStall {
-            replica.hasToldOfStall = false
+            replica.hasLoggedStall = true
+        } else if replica.hasLoggedStall {
+            replica.hasLoggedStall = false
             environment.log(
                 .info, "Raft group \(replica.group): its files can be written again; the entries that waited in the journal are applied")
         }

@@ -15,9 +15,9 @@ public struct Tickets {
     @inlinable
     public mutating func issue<Value: Sendable>(_ receive: @escaping (Value) -> Void) -> UInt64 {
         defer { next += 1 }
-        open[next] = { answer in
-            guard let answer = answer as? Value else { violated("a result must have the requested type") }
-            receive(answer)
+        open[next] = { response in
+            guard let response = response as? Value else { violated("a result must have the requested type") }
+            receive(response)
         }
         return next
     }

@@ -45,7 +45,7 @@ final class PacedOutput: ChannelDuplexHandler {
         }
         waiting.append(Waiting(data: data, promise: promise))
         bytesWaiting += count
-        tellRoom(context)
+        reportWritable(context)
     }
 
     func flush(context: ChannelHandlerContext) {
@@ -89,7 +89,7 @@ final class PacedOutput: ChannelDuplexHandler {
                 return
             }
         }
-        tellRoom(context)
+        reportWritable(context)
     }
 
     /// The next piece. If it is the last piece of a write, that write's promise comes with it.
@@ -135,7 +135,7 @@ final class PacedOutput: ChannelDuplexHandler {
         var description: String { "a file ends at \(offset), before the region that was to be sent" }
     }
 
-    private func tellRoom(_ context: ChannelHandlerContext) {
+    private func reportWritable(_ context: ChannelHandlerContext) {
         if isFull ? bytesWaiting <= bytesMax / 2 : bytesWaiting > bytesMax {
             isFull.toggle()
             context.fireUserInboundEventTriggered(OutputRoom(isThere: !isFull))

@@ -18,10 +18,10 @@ package final class SeaweedPublisher: RecordPublisher {
         broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock,
         group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) {
-        self.init(broker: broker, filer: filer, clock: clock, on: group.next(), Patience())
+        self.init(broker: broker, filer: filer, clock: clock, on: group.next(), PublisherTimeouts())
     }
 
-    init(broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock, on loop: any EventLoop, _ patience: Patience) {
+    init(broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock, on loop: any EventLoop, _ patience: PublisherTimeouts) {
         self.loop = loop
         let filer = FilerClient(filer, on: loop, patience)
         hub = NIOLoopBoundBox.makeBoxSendingValue(
@@ -64,7 +64,7 @@ final class PublisherHub {
     let filer: FilerClient
     let clock: any Environment.Clock
     let loop: any EventLoop
-    let patience: Patience
+    let patience: PublisherTimeouts
     private let broker: ServerAddress
     /// The running lookups and checks of topics, by directory.
     let lookups = SharedRequests<String, MQAssignments>()
@@ -76,7 +76,7 @@ final class PublisherHub {
     /// Former streams of partitions that the broker has not ended yet.
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
 
-    init(broker: ServerAddress, filer: FilerClient, clock: any Environment.Clock, loop: any EventLoop, _ patience: Patience) {
+    init(broker: ServerAddress, filer: FilerClient, clock: any Environment.Clock, loop: any EventLoop, _ patience: PublisherTimeouts) {
         (self.broker, self.filer, self.clock, self.loop, self.patience) = (broker, filer, clock, loop, patience)
         openings = ConcurrencyLimit(patience.openingsMax, on: loop)
     }

@@ -26,7 +26,7 @@ struct AdminTLS: Sendable {
     /// - Parameter loops: the admin server's event loops.
     func secure(_ loops: any EventLoopGroup) -> AdminServer.Secure {
         watcher.start(on: loops.next())
-        Signals.onHangUp { watcher.readAnew() }
+        Signals.onHangUp { watcher.forceReload() }
         let acceptor = TLSAcceptor(
             name: "the admin port", contexts: contexts, policy: options.policy, queues: HandshakeQueues(loops), patience: patience,
             environment: environment)

@@ -95,7 +95,7 @@ struct ClusterEntry {
         configuration.secure = { channel, isServer, _ in try peers.secure(channel, isServer: isServer) }
         configuration.objection = { node, channel in peers.objection(to: node, on: channel) }
         configuration.started = { loop in watcher.start(on: loop) }
-        Signals.onHangUp { watcher.readAnew() }
+        Signals.onHangUp { watcher.forceReload() }
         return watcher
     }
 

@@ -75,7 +75,7 @@ final class NodeListeners: CustomStringConvertible {
         if let watcher, !isWatching {
             isWatching = true
             watcher.start(on: cores.loop(of: 0))
-            Signals.onHangUp { watcher.readAnew() }
+            Signals.onHangUp { watcher.forceReload() }
         }
         for configuration in configurations where listening[configuration.name] == nil {
             guard withLogins || !needLogin.contains(configuration.name) else { continue }

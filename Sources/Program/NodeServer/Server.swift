@@ -103,7 +103,7 @@ package struct Server {
         let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
-        node.gateway.health.certificates.areTold { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
+        node.gateway.health.certificates.setExpirySource { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
             watchers.reduce(into: [:]) { all, watcher in all.merge(watcher?.expiries ?? [:], uniquingKeysWith: min) }
         }
         entry.open(node)

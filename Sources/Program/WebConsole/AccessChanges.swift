@@ -6,7 +6,7 @@ import KafkaProtocol
 import Quotas
 
 /// An ACL, as the console lists it and as its requests name it.
-struct ConsoleRule: Codable, Sendable {
+struct ConsoleAcl: Codable, Sendable {
     var principal: String
     var allows: Bool
     var operation: String
@@ -87,8 +87,8 @@ enum AccessChanges {
     }
 
     /// Adds ACLs for one principal. As an operation, `producer` and `consumer` stand for all that such a client needs on the resource.
-    struct AddRules: ConsoleChange {
-        var rules: [ConsoleRule]
+    struct AddAcls: ConsoleChange {
+        var rules: [ConsoleAcl]
 
         func make(_ client: KafkaClient) async throws -> String {
             let added = try rules.flatMap(Self.expand)
@@ -97,24 +97,24 @@ enum AccessChanges {
             return "added \(added.count == 1 ? "an ACL" : "\(added.count) ACLs"): \(added.map { "\($0)" }.joined(separator: "; "))"
         }
 
-        private static func expand(_ given: ConsoleRule) throws -> [AccessRule] {
+        private static func expand(_ given: ConsoleAcl) throws -> [AccessRule] {
             var named = given
-            named.principal = RuleAdmin.principal(given.principal)
+            named.principal = AclAdmin.principal(given.principal)
             let (producer, consumer) = (given.operation == "producer", given.operation == "consumer")
             guard producer || consumer else { return [try named.rule()] }
             named.operation = AccessOperation.all.description
             let rule = try named.rule()
-            return RuleAdmin.usualOperations(on: rule.resource.type, producer: producer, consumer: consumer).map {
+            return AclAdmin.usualOperations(on: rule.resource.type, producer: producer, consumer: consumer).map {
                 AccessRule(rule.permission, $0, on: rule.resource, to: named.principal, from: named.host)
             }
         }
     }
 
     struct DeleteRule: ConsoleChange {
-        var rule: ConsoleRule
+        var rule: ConsoleAcl
 
         func make(_ client: KafkaClient) async throws -> String {
-            guard let removed = try await RuleAdmin.remove([rule.rule()], client).first else {
+            guard let removed = try await AclAdmin.remove([rule.rule()], client).first else {
                 throw ConsoleProblem(.notFound, "there is no such ACL")
             }
             return "deleted an ACL: \(removed)"

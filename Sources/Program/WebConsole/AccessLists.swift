@@ -20,7 +20,7 @@ struct AccessLists {
         }
 
         struct Rule: Encodable {
-            var rule: ConsoleRule
+            var rule: ConsoleAcl
             /// The resources in words.
             var resource: String
         }
@@ -83,7 +83,7 @@ struct AccessLists {
                 "principal": { .text($0.principal.text) }, "permission": { .text("\($0.permission)") },
                 "operation": { .text("\($0.operation)") }, "resource": { .text("\($0.resource)") }, "host": { .text($0.host.text) },
             ])
-        var page = AccessPage(rules: shown.rows.map { AccessPage.Rule(rule: ConsoleRule($0), resource: "\($0.resource)") })
+        var page = AccessPage(rules: shown.rows.map { AccessPage.Rule(rule: ConsoleAcl($0), resource: "\($0.resource)") })
         page.paging = shown.paging
         page.operations = Dictionary(
             uniqueKeysWithValues: ResourceType.allCases.map { type in

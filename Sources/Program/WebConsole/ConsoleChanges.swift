@@ -43,7 +43,7 @@ enum ConsoleChanges {
             case "delete-offsets": OffsetDeletionChange.self
             case "set-password": AccessChanges.SetPassword.self
             case "delete-user": AccessChanges.DeleteUser.self
-            case "add-acls": AccessChanges.AddRules.self
+            case "add-acls": AccessChanges.AddAcls.self
             case "delete-acl": AccessChanges.DeleteRule.self
             case "set-quotas": AccessChanges.SetQuotas.self
             case "delete-quotas": AccessChanges.DeleteQuotas.self

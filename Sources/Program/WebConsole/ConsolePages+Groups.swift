@@ -68,7 +68,7 @@ extension ConsolePages {
         var ageIsPartial: Bool?
         var heldBack: [HeldBack]
         /// The newest first.
-        var rebalances: [RebalanceStory]
+        var rebalances: [RebalanceSummary]
         var advice: [String]
         var may: [String]
         var notes: [String]
@@ -95,7 +95,7 @@ extension ConsolePages {
             let request = DescribeGroupsRequest.with { ($0.groups, $0.includeAuthorizedOperations) = ([group.id], true) }
             return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
         }
-        let stories = RebalanceStory.stories(of: group) ?? []
+        let stories = RebalanceSummary.stories(of: group) ?? []
         return GroupPage(
             state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor, generation: group.generation,
             coordinator: group.coordinator,
@@ -104,7 +104,7 @@ extension ConsolePages {
             },
             partitions: rows, lag: lags?.lag, lagIsEstimate: lags?.lagIsEstimate, ageMs: lags?.ageMs, ageIsPartial: lags?.ageIsPartial,
             heldBack: held ?? [], rebalances: stories.reversed(),
-            advice: RebalanceStory.advice(for: stories), may: may, notes: notes)
+            advice: RebalanceSummary.advice(for: stories), may: may, notes: notes)
     }
 
     func resetPreview() async throws -> [PlannedOffset] {

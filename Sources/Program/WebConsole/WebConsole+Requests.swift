@@ -10,7 +10,7 @@ import Synchronization
 // Routes each console request to its page or change.
 
 extension WebConsole: ConsoleBackend {
-    package nonisolated func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
+    package nonisolated func respond(_ request: ConsoleRequest) async -> ConsoleResponse {
         do {
             if let body = request.body { return .json(try await limited { try await self.post(Data(body.readableBytesView), request) }) }
             if request.name == "session" { return .json(try Self.json(await welcome(request))) }
@@ -47,7 +47,7 @@ extension WebConsole: ConsoleBackend {
     }
 
     /// Streams updates of a page. Each update checks access again, so that a stream does not outlive its session or token.
-    private nonisolated func events(_ request: ConsoleRequest) -> ConsoleAnswer.Events {
+    private nonisolated func events(_ request: ConsoleRequest) -> ConsoleResponse.Events {
         // The delay before the next update; nil when the stream has ended.
         let pause = Mutex<Duration?>(.zero)
         return {

@@ -189,7 +189,7 @@ package actor WebConsole {
     /// it would apply those ACLs to the wrong address.
     private static func addressBinding(of login: ClientLogin?, _ node: Node) -> String? {
         guard let settings = node.gateway.localNode.authorization(in: node.gateway.metadata.current), !settings.isTrial else { return nil }
-        let all = node.gateway.metadata.current.rules
+        let all = node.gateway.metadata.current.acls
         let principal = Name("User:\(login?.user ?? "ANONYMOUS")")
         // Only the listener knows the principal of an OAuth token.
         let isKnown = login?.mechanism != .oauthBearer

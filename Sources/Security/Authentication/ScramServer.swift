@@ -68,14 +68,14 @@ public struct ScramServer: Sendable {
         let hasToken = first.extensions(behind: 2).contains { $0.name == "tokenauth" && $0.value.lowercased() == "true" }
         guard let credential = hasToken ? token(user) : credential(user) else { throw refusal }
         let nonce = "\(clientNonce)\(serverNonce)"
-        let answer = "r=\(nonce),s=\(ScramMessage.base64(credential.salt)),i=\(credential.iterations)"
+        let response = "r=\(nonce),s=\(ScramMessage.base64(credential.salt)),i=\(credential.iterations)"
         // librdkafka before 2.6.1, and therefore kcat in most distributions, sends its own nonce again before the combined nonce. Kafka 4
         // rejects that. Accepting it is safe: the combined nonce is still there, and it is what prevents a replay.
         let nonces = [nonce, "\(clientNonce)\(nonce)"]
         // Kafka does not check `c=`, so clients may omit the authorization id there. It can only be the user's own name.
         let headers = ["\(parts[0]),\(parts[1]),", "\(parts[0]),,"]
-        state = .asked(user: user, credential, Echoes(headers: headers, nonces: nonces), messages: "\(parts[2]),\(answer)")
-        return Array(answer.utf8)
+        state = .asked(user: user, credential, Echoes(headers: headers, nonces: nonces), messages: "\(parts[2]),\(response)")
+        return Array(response.utf8)
     }
 
     private func end(

@@ -16,7 +16,7 @@ public struct Authorizer {
     /// The ACLs that name one principal.
     private struct Named {
         /// The ACLs for all hosts.
-        var table: RuleTable
+        var table: AclTable
         /// The ACLs for particular hosts, which are rare.
         var local: [AccessRule]
     }
@@ -33,37 +33,37 @@ public struct Authorizer {
     private var version: UInt64?
     private var named: [Name: Named] = [:]
     private var clients: [Client: Rights] = [:]
-    private var covered: RuleTable?
+    private var covered: AclTable?
 
     public init(_ settings: Settings) { self.settings = settings }
 
-    /// - Parameter version: changes whenever `rules` do, which invalidates the cache.
-    public mutating func rights(of principal: Name, at address: String, by rules: AccessRules, version: UInt64) -> Rights {
+    /// - Parameter version: changes whenever `acls` do, which invalidates the cache.
+    public mutating func rights(of principal: Name, at address: String, by acls: AccessRules, version: UInt64) -> Rights {
         if settings.superUsers.contains(principal) { return .all }
         if self.version != version || clients.count >= Self.clientsMax {
             (self.version, named, clients) = (version, [:], [:])
-            covered = settings.sharesUnruled ? RuleTable(rules.inOrder) : nil
+            covered = settings.sharesUnruled ? AclTable(acls.inOrder) : nil
         }
         let client = Client(principal: principal, address: address)
         if let known = clients[client] { return known }
         let bytes = IPAddress(address)?.bytes
-        var tables: [RuleTable] = []
+        var tables: [AclTable] = []
         for name in Set([principal, AccessRule.everybody]) {
-            let own = named(name, in: rules)
+            let own = named(name, in: acls)
             tables.append(own.table)
             let local = own.local.filter { HostRange($0.host.text).contains(bytes) }
-            if !local.isEmpty { tables.append(RuleTable(local)) }
+            if !local.isEmpty { tables.append(AclTable(local)) }
         }
         let rights = Rights(tables, covered: covered)
         clients[client] = rights
         return rights
     }
 
-    private mutating func named(_ principal: Name, in rules: AccessRules) -> Named {
+    private mutating func named(_ principal: Name, in acls: AccessRules) -> Named {
         if let known = named[principal] { return known }
-        let own = rules.rules(of: principal)
+        let own = acls.rules(of: principal)
         let everywhere = Name("*")
-        let made = Named(table: RuleTable(own.filter { $0.host == everywhere }), local: own.filter { $0.host != everywhere })
+        let made = Named(table: AclTable(own.filter { $0.host == everywhere }), local: own.filter { $0.host != everywhere })
         named[principal] = made
         return made
     }

@@ -32,11 +32,11 @@ extension AccessRule {
     /// Finds the deciding ACL by scanning all of them. Nodes use ``Rights``, which gives the same verdict faster.
     public static func explanation(
         for principal: Name, at address: String, _ operation: AccessOperation, on type: ResourceType, _ name: String,
-        by rules: [AccessRule],
+        by acls: [AccessRule],
         _ settings: Authorizer.Settings
     ) -> Explanation {
         if settings.superUsers.contains(principal) { return .superUser }
-        let about = rules.filter { $0.resource.type == type && $0.resource.covers(name) }
+        let about = acls.filter { $0.resource.type == type && $0.resource.covers(name) }
         if about.isEmpty, settings.sharesUnruled { return .unruled }
         let deciding = about.filter { $0.decides(operation) && $0.names(principal, at: address) }
         let rule = deciding.first { $0.permission == .deny } ?? deciding.first

@@ -4,9 +4,9 @@ import KafkaProtocol
 /// ACL allows is denied.
 public final class Rights: Sendable {
     /// nil: everything is allowed.
-    private let tables: [RuleTable]?
+    private let tables: [AclTable]?
     /// The ACLs of all principals, to find resources that have none; nil unless `allow.everyone.if.no.acl.found` is set.
-    private let covered: RuleTable?
+    private let covered: AclTable?
 
     /// Allows everything: for super users, and for all clients when authorization is disabled.
     public static let all = Rights(nil)
@@ -14,7 +14,7 @@ public final class Rights: Sendable {
     /// - Parameters:
     ///   - tables: the ACLs that apply to the client.
     ///   - covered: all ACLs, if `allow.everyone.if.no.acl.found` is set.
-    init(_ tables: [RuleTable]?, covered: RuleTable? = nil) {
+    init(_ tables: [AclTable]?, covered: AclTable? = nil) {
         self.tables = tables
         self.covered = covered
     }
@@ -29,7 +29,7 @@ public final class Rights: Sendable {
     public func operations(on type: ResourceType, _ name: String) -> OperationSet {
         guard let tables else { return .every }
         if let covered, covered.verdict(on: type, name).isSilent { return .every }
-        var verdict = RuleTable.Verdict()
+        var verdict = AclTable.Verdict()
         for table in tables { verdict.formUnion(table.verdict(on: type, name)) }
         return verdict.allowed.subtracting(verdict.denied)
     }

@@ -48,7 +48,7 @@ public struct QuotaLimit: Sendable {
 /// until the debt is paid off.
 public final class QuotaMeter: Sendable {
     /// An account that was throttled, and its total throttle time.
-    public struct Rest: Sendable {
+    public struct ThrottledAccount: Sendable {
         public var quota: Quota
         public var entity: QuotaEntity
         public var time: Duration
@@ -58,7 +58,7 @@ public final class QuotaMeter: Sendable {
         /// When the account's debt is paid off. A time in the past means that the account has credit.
         var paid: Instant
         /// The end of the latest throttle. Connections that are throttled at the same time count once.
-        var restsUntil: Instant
+        var resumesAt: Instant
         var rested = Duration.zero
         /// The quota by which ``paid`` was computed.
         var source: QuotaEntity
@@ -68,16 +68,16 @@ public final class QuotaMeter: Sendable {
         mutating func adopt(_ limit: QuotaLimit, at now: Instant) {
             if limit.perSecond > perSecond {
                 if paid > now { paid = now + limit.time(for: (paid - now) / .seconds(1) * perSecond) }
-                restsUntil = min(restsUntil, max(paid, now))
+                resumesAt = min(resumesAt, max(paid, now))
             }
             (source, perSecond) = (limit.source, limit.perSecond)
         }
 
         mutating func rests(until end: Instant, from now: Instant) {
-            let begin = max(restsUntil, now)
+            let begin = max(resumesAt, now)
             guard end > begin else { return }
             rested += end - begin
-            restsUntil = end
+            resumesAt = end
         }
     }
 
@@ -112,7 +112,7 @@ public final class QuotaMeter: Sendable {
             state.version = version
             for (payer, account) in state.accounts where account.paid > now && table[account.source][payer.quota] == nil {
                 state.accounts[payer]?.paid = now + (Duration.zero - saved)
-                state.accounts[payer]?.restsUntil = now
+                state.accounts[payer]?.resumesAt = now
             }
         }
     }
@@ -121,10 +121,10 @@ public final class QuotaMeter: Sendable {
     var payerCount: Int { state.withLock(\.accounts.count) }
 
     /// The accounts that were throttled since the node started, longest total time first.
-    public var rests: [Rest] {
+    public var rests: [ThrottledAccount] {
         let rested = state.withLock { state in
             state.accounts.compactMap { payer, account in
-                account.rested > .zero ? Rest(quota: payer.quota, entity: payer.entity, time: account.rested) : nil
+                account.rested > .zero ? ThrottledAccount(quota: payer.quota, entity: payer.entity, time: account.rested) : nil
             }
         }
         return rested.sorted { ($1.time, $0.entity, $0.quota.rawValue) < ($0.time, $1.entity, $1.quota.rawValue) }
@@ -189,7 +189,7 @@ public final class QuotaMeter: Sendable {
     private func account(of payer: QuotaLimit.Payer, _ limit: QuotaLimit, in state: State, at now: Instant) -> Account {
         let earliest = now + (Duration.zero - saved)
         guard var known = state.accounts[payer] else {
-            return Account(paid: earliest, restsUntil: now, source: limit.source, perSecond: limit.perSecond)
+            return Account(paid: earliest, resumesAt: now, source: limit.source, perSecond: limit.perSecond)
         }
         known.paid = max(known.paid, earliest)
         known.adopt(limit, at: now)

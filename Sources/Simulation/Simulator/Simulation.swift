@@ -58,7 +58,7 @@ package struct Simulation: Sendable {
             throw Failed(failure: error, traceHash: trace.hash, recent: trace.recent)
         }
         return Report(
-            traceHash: trace.hash, events: world.eventCount, acknowledged: world.acknowledgedCount, answers: world.answerCount,
+            traceHash: trace.hash, events: world.eventCount, acknowledged: world.acknowledgedCount, answers: world.responseCount,
             coverage: world.coverage)
     }
 }
@@ -79,7 +79,7 @@ extension SimulatedWorld {
         var sickDisks = SickDisks(self)
         try sickDisks.run(until: profile.duration.nanosecondsSaturating)
         calm()
-        answersDue = queue.now + recoveryTime
+        responsesDue = queue.now + recoveryTime
         if let failure { throw failure }
         try recover()
     }
@@ -252,5 +252,5 @@ extension SimulatedWorld {
 
     var acknowledgedCount: Int { groups.reduce(0) { $0 + model($1).acknowledgedCount } }
 
-    var answerCount: Int { clients.reduce(0) { $0 + $1.answers } }
+    var responseCount: Int { clients.reduce(0) { $0 + $1.answers } }
 }

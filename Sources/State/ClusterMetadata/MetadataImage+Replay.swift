@@ -15,13 +15,13 @@ extension MetadataImage {
             nodes[node.id] = node
         case .registerSecurity(let node, let settings):
             replayRegistration(of: settings, on: node)
-            rulesVersion = version
+            aclsVersion = version
         case .raiseFeatureLevel(let level): featureLevel = max(featureLevel, level)
         case .unregisterNode(let id):
             // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
             replaySecurityRemoval(of: id)
-            rulesVersion = version
+            aclsVersion = version
         case .placeShards(let placement):
             guard shards == nil || shards?.count == placement.count else { return }
             noteLeft(shards, for: placement)
@@ -58,11 +58,11 @@ extension MetadataImage {
             users[user, default: [:]][mechanism] = credential
             if users[user]?.isEmpty ?? false { users[user] = nil }
         case .addRules(let added):
-            for rule in added { rules.insert(rule) }
-            rulesVersion = version
+            for rule in added { acls.insert(rule) }
+            aclsVersion = version
         case .removeRules(let removed):
-            for rule in removed { rules.remove(rule) }
-            rulesVersion = version
+            for rule in removed { acls.remove(rule) }
+            aclsVersion = version
         case .setQuotas(let entity, let changes):
             for (quota, value) in changes { quotas[entity][quota] = value }
             quotasVersion = version

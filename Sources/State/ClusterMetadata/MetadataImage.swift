@@ -26,9 +26,9 @@ package struct MetadataImage: Sendable {
     /// Delegation tokens, by their ids.
     package internal(set) var tokens = NameTable<DelegationToken>()
     /// The ACLs.
-    package internal(set) var rules = AccessRules()
+    package internal(set) var acls = AccessRules()
     /// The ``version`` of the last change to the ACLs, or to what the cluster allows without an ACL.
-    package internal(set) var rulesVersion: UInt64 = 0
+    package internal(set) var aclsVersion: UInt64 = 0
     /// The nodes' security settings, and what the cluster demands of them. Since `FeatureLevel.nodeSecurity`.
     package internal(set) var security = ClusterSecurity()
     /// The client quotas.

@@ -36,7 +36,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// Flagged when the shard's next deadline changes. Set by the caller of ``timePassed(at:)``.
     public var deadlines = DeadlineChanges()
     /// Responses of large decisions that are ready to be sent.
-    @usableFromInline var leaving = PacedAnswers() { didSet { deadlines.areThere = true } }
+    @usableFromInline var leaving = PacedResponses() { didSet { deadlines.areThere = true } }
     /// Caches the logic's deadline, which is read every turn but changes only with a decision or a role change.
     @usableFromInline var deadline: Instant? { didSet { deadlines.areThere = true } }
 
@@ -47,7 +47,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         /// Entries that are proposed and not yet committed, oldest first.
         @usableFromInline var proposed = Deque<(index: LogIndex, records: [Record])>()
         /// Responses and the entry that each waits for, in log order.
-        @usableFromInline var waiting = Deque<(index: LogIndex, answer: DecisionAnswer, isOneOfMany: Bool)>()
+        @usableFromInline var waiting = Deque<(index: LogIndex, answer: DeferredResponse, isOneOfMany: Bool)>()
 
         @inlinable
         init(term: Term, lastProposed: LogIndex) {
@@ -142,20 +142,20 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
                 return takeBack(decision, CoordinatorError(error))
             }
         }
-        let answers = decision.emitted.isEmpty ? decision.answers : answersAndEffects(of: decision)
-        guard !answers.isEmpty else { return }
-        guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(answers, until: seen) }
+        let responses = decision.emitted.isEmpty ? decision.answers : responsesAndEffects(of: decision)
+        guard !responses.isEmpty else { return }
+        guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(responses, until: seen) }
         let (seen, term) = (seen, leadership?.term)
         replica.confirmLeadership { [weak self] confirmed in
             guard confirmed, let self, let leadership, leadership.term == term else {
-                return answers.forEach { $0(.outcomeUnknown) }
+                return responses.forEach { $0(.outcomeUnknown) }
             }
-            hold(answers, until: seen)
+            hold(responses, until: seen)
         }
     }
 
     @inlinable
-    func answersAndEffects(of decision: ShardDecision) -> [DecisionAnswer] {
+    func responsesAndEffects(of decision: ShardDecision) -> [DeferredResponse] {
         decision.interleaveEffects { [weak self] effect in
             if let self { performer.perform(effect, of: self) }
         }
@@ -182,24 +182,24 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     }
 
     @inlinable
-    func hold(_ answers: [DecisionAnswer], until index: LogIndex) {
-        guard index > replayed, mutant != .answerBeforeQuorum else { return give(answers) }
-        guard var place = leadership?.waiting.endIndex else { return answers.forEach { $0(.outcomeUnknown) } }
+    func hold(_ responses: [DeferredResponse], until index: LogIndex) {
+        guard index > replayed, mutant != .answerBeforeQuorum else { return give(responses) }
+        guard var place = leadership?.waiting.endIndex else { return responses.forEach { $0(.outcomeUnknown) } }
         // Keep the queue sorted. Only responses that waited for a leadership confirmation can arrive out of order.
         while place > 0, let before = leadership?.waiting[place - 1], before.index > index { place -= 1 }
-        let isMany = answers.count > PacedAnswers.togetherMax
-        leadership?.waiting.insert(contentsOf: answers.map { (index, $0, isMany) }, at: place)
+        let isMany = responses.count > PacedResponses.togetherMax
+        leadership?.waiting.insert(contentsOf: responses.map { (index, $0, isMany) }, at: place)
     }
 
     @inlinable
-    func give(_ answers: [DecisionAnswer]) {
-        if answers.count <= PacedAnswers.togetherMax { answers.forEach { $0() } } else { leaveLater(answers) }
+    func give(_ responses: [DeferredResponse]) {
+        if responses.count <= PacedResponses.togetherMax { responses.forEach { $0() } } else { leaveLater(responses) }
     }
 
     @inlinable
-    func leaveLater(_ answers: [DecisionAnswer]) {
-        leaving.add(answers)
-        if !answers.isEmpty { replica.wakeCore() }
+    func leaveLater(_ responses: [DeferredResponse]) {
+        leaving.add(responses)
+        if !responses.isEmpty { replica.wakeCore() }
     }
 
     /// Rolls back a decision that could not be proposed. Rebuilds the pending image and drops all leader-only state.
@@ -225,13 +225,13 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
         if leaving.due != nil { for answer in leaving.take(at: now) { answer() } }
-        let next = decideWhatIsDue(at: now)
+        let next = decideDueWork(at: now)
         guard let slice = leaving.due else { return next }
         return next.map { min(slice, $0) } ?? slice
     }
 
     @inlinable
-    func decideWhatIsDue(at now: Instant) -> Instant? {
+    func decideDueWork(at now: Instant) -> Instant? {
         guard let due = nextDeadline, due <= now else { return nextDeadline }
         guard refusal(of: 0, onFullDisk: true) == nil else { return now + Self.refusedRetry }
         var decision = ShardDecision(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
@@ -278,7 +278,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         // An entry of another term says nothing about the waiting responses. They fail when the role changes.
         guard leadership?.term == last.term else { return }
         // Pace the responses of large decisions. Those of small decisions are sent at once, so they do not queue behind a large group.
-        var many: [DecisionAnswer] = []
+        var many: [DeferredResponse] = []
         while let first = leadership?.waiting.first, first.index <= last.index {
             leadership?.waiting.removeFirst()
             if first.isOneOfMany { many.append(first.answer) } else { first.answer() }

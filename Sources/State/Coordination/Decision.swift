@@ -12,8 +12,8 @@ public struct Decision<Record, Effect> {
     @inlinable public var records: [Record] { logged }
     @usableFromInline var logged: [Record] = []
     /// To be sent in order once all records proposed so far, these included, are committed.
-    @inlinable public var answers: [DecisionAnswer] { given }
-    @usableFromInline var given: [DecisionAnswer] = []
+    @inlinable public var answers: [DeferredResponse] { given }
+    @usableFromInline var given: [DeferredResponse] = []
     /// To be performed once all records proposed so far, these included, are committed.
     @inlinable public var effects: [Effect] { emitted.map(\.effect) }
     /// `position` is the number of answers that precede the effect.
@@ -36,7 +36,7 @@ public struct Decision<Record, Effect> {
     @inlinable public mutating func log(_ record: Record) { logged.append(record) }
 
     @inlinable
-    public mutating func answer<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
+    public mutating func respond<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
         needsCurrentState = true
         answerUnconfirmed(reply, value)
     }
@@ -44,7 +44,7 @@ public struct Decision<Record, Effect> {
     /// Answers without confirming leadership. Only for a frequent response that does no harm when it comes from a deposed leader.
     @inlinable
     public mutating func answerUnconfirmed<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
-        given.append(DecisionAnswer { error in reply(error.map { .failure($0) } ?? .success(value)) })
+        given.append(DeferredResponse { error in reply(error.map { .failure($0) } ?? .success(value)) })
     }
 
     /// Adds an effect that is released like a response: after the commit, and in order with the responses. If this node loses leadership
@@ -61,17 +61,17 @@ public struct Decision<Record, Effect> {
 
     /// The answers and the effects in the order in which they were added, for the queue that waits for the commit.
     @inlinable
-    func interleaveEffects(_ perform: @escaping (Effect) -> Void) -> [DecisionAnswer] {
+    func interleaveEffects(_ perform: @escaping (Effect) -> Void) -> [DeferredResponse] {
         var all = given
         for (position, effect) in emitted.reversed() {
-            all.insert(DecisionAnswer { error in if error == nil { perform(effect) } }, at: position)
+            all.insert(DeferredResponse { error in if error == nil { perform(effect) } }, at: position)
         }
         return all
     }
 }
 
 /// A response that waits until the state that it is based on is committed. Called exactly once.
-public struct DecisionAnswer {
+public struct DeferredResponse {
     @usableFromInline let give: (CoordinatorError?) -> Void
 
     @inlinable

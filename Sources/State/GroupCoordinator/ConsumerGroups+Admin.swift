@@ -22,7 +22,7 @@ extension ConsumerGroups {
             }
         }
         for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
-        decision.answer(reply, groups)
+        decision.respond(reply, groups)
     }
 
     /// One group of DescribeGroups. An unknown group or a consumer group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
@@ -30,8 +30,8 @@ extension ConsumerGroups {
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
-        case .classic, nil: decision.answer(reply, classic.reporter.describe(group, version: version))
-        case .consumer: decision.answer(reply, .dead(group, version: version, "is not a classic group"))
+        case .classic, nil: decision.respond(reply, classic.reporter.describe(group, version: version))
+        case .consumer: decision.respond(reply, .dead(group, version: version, "is not a classic group"))
         }
     }
 
@@ -42,10 +42,10 @@ extension ConsumerGroups {
         switch state.membership(of: group) {
         case .classic, nil:
             let description = classic.reporter.describeExplained(group, version: version, at: decision)
-            decision.answer(reply, description)
+            decision.respond(reply, description)
         case .consumer(let logged):
             let description = consumer.reporter.describeExplained(group, logged, at: decision)
-            decision.answer(reply, description)
+            decision.respond(reply, description)
         }
     }
 
@@ -62,11 +62,11 @@ extension ConsumerGroups {
         _ group: String, reply: @escaping Reply<ConsumerGroupDescribeResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
-        case .consumer(let logged): decision.answer(reply, consumer.reporter.describe(group, logged))
+        case .consumer(let logged): decision.respond(reply, consumer.reporter.describe(group, logged))
         case .classic, nil:
             let problem = state.membership(of: group) == nil ? "not found" : "is not a consumer group"
             let message = "Group \(group.prefix(bytesMax: 1024)) \(problem)."
-            decision.answer(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
+            decision.respond(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
         }
     }
 
@@ -79,16 +79,16 @@ extension ConsumerGroups {
         switch state.membership(of: group) {
         case .classic, nil:
             guard let live = classic.table.live[group] else { break }
-            guard live.members.isEmpty else { return decision.answer(reply, .nonEmptyGroup) }
+            guard live.members.isEmpty else { return decision.respond(reply, .nonEmptyGroup) }
             classic.table.forgetPendingMembers(of: live)
             isKnown = true
-        case .consumer: guard consumer.table.live[group] == nil else { return decision.answer(reply, .nonEmptyGroup) }
+        case .consumer: guard consumer.table.live[group] == nil else { return decision.respond(reply, .nonEmptyGroup) }
         }
         if isLogged {
             offsets.history.noteDeletion(of: group, by: client, &decision)
             state.log(.deleted, of: group, in: &decision)
         }
-        decision.answer(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
+        decision.respond(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
     }
 
     /// Everything that this coordinator knows about a group, committed or not; nil if the group is unknown.

@@ -11,11 +11,11 @@ extension ConsumerGroups {
     ) {
         if let group = consumer.table.live[request.groupId] {
             let response = consumer.bridge.join(request, version: version, to: group, from: client, &decision)
-            return decision.answer(reply, response)
+            return decision.respond(reply, response)
         }
         if state.membership(of: request.groupId)?.consumer != nil {
             if let code = classic.admission.refusal(of: request) ?? (request.memberId.isEmpty ? nil : .unknownMemberId) {
-                return decision.answer(reply, .failed(code, member: request.memberId))
+                return decision.respond(reply, .failed(code, member: request.memberId))
             }
             consumer.roster.migration.reopenAsClassic(request.groupId, &decision)
         }
@@ -30,7 +30,7 @@ extension ConsumerGroups {
             return classic.sync(request, version: version, from: client, reply: reply, &decision)
         }
         let response = consumer.bridge.sync(request, version: version, in: group, from: client, &decision)
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     package func heartbeat(
@@ -51,7 +51,7 @@ extension ConsumerGroups {
             return classic.leave(request, version: version, from: client, reply: reply, &decision)
         }
         let response = consumer.bridge.leave(request, version: version, from: group, client: client, &decision)
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     package func releaseHeartbeat(of member: String, in name: String, _ decision: inout GroupDecision) {

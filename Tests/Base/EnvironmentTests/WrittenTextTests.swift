@@ -30,7 +30,7 @@ import Testing
         #expect(WrittenText.decode(Array("\u{FEFF}a\n\u{FEFF}b\n".utf8)) == "a\nb\n")
     }
 
-    @Test func whatAnOldEncodingMeantIsNotGuessed() {
+    @Test func aLegacyEncodingIsNotGuessed() {
         let text = WrittenText.decode(Array("# f".utf8) + [0xFC] + Array("r\na: 1".utf8))
         let lines = text.split(separator: "\n")
         #expect(lines.map { WrittenText.isReadable($0) } == [false, true])

@@ -54,7 +54,7 @@ struct HealthVerdictTests {
         #expect(summary(waiting) == ["listener_waiting warning 2"])
     }
 
-    @Test func aDrainedNodeIsNotWellButKeepsNoScriptWaiting() {
+    @Test func aDrainedNodeIsNotHealthyButBlocksNoScript() {
         let drained = verdict { $0.nodes[1].state = .drained }
         #expect(summary(drained) == ["node_drained warning 2"])
         #expect(drained.hasOnlyWarnings && drained.problems[0].remedy.contains("martlet cluster activate 2"))

@@ -146,7 +146,7 @@ import Testing
         for api in ApiKey.allCases where Router.allAPIs.versions(of: api) != nil { #expect(known.contains(api), "\(api)") }
     }
 
-    @Test(arguments: ofClients) func whatClientsAskStandsInTheTableOnceItIsServed(api: ApiKey) {
+    @Test(arguments: ofClients) func everyServedClientAPIIsInTheTable(api: ApiKey) {
         let isInTable = Self.rows.contains { $0.api == api }
         #expect(isInTable == (Router.allAPIs.versions(of: api) != nil))
     }

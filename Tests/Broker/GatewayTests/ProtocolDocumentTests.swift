@@ -31,7 +31,7 @@ struct ProtocolDocumentTests {
         }
     }
 
-    @Test func whatDiffersIsSaid() throws {
+    @Test func everyVersionDifferenceIsExplained() throws {
         let document = try String(contentsOf: Self.file, encoding: .utf8)
         let table = try #require(document.range(of: Self.heads))
         for row in document[table.upperBound...].split(separator: "\n") {

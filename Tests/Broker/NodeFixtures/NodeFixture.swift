@@ -126,14 +126,14 @@ package final class NodeFixture {
         try send(message, version: version, on: client)
         for _ in 0..<100 {
             let answers: [Answer] = try answers(client, version: version)
-            if let answer = answers.first, answers.count == 1 { return answer }
+            if let response = answers.first, answers.count == 1 { return response }
             precondition(answers.isEmpty, "one request has one answer")
             advance(by: .milliseconds(5))
         }
-        throw NoAnswer(request: "\(type(of: message)) v\(version)")
+        throw NoResponse(request: "\(type(of: message)) v\(version)")
     }
 
-    package struct NoAnswer: Error {
+    package struct NoResponse: Error {
         package var request: String
 
         package init(request: String) { self.request = request }

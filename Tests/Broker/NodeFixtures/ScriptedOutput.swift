@@ -31,7 +31,7 @@ package final class ScriptedOutput: ConnectionOutput {
         case .file(let region): unsent.writeRepeatingByte(0xF1, count: region.count)
         }
         unsentMax = max(unsentMax, unsent.readableBytes)
-        tellWritability()
+        reportWritability()
     }
 
     package func flush() {
@@ -67,10 +67,10 @@ package final class ScriptedOutput: ConnectionOutput {
         sent.writeImmutableBuffer(slice)
         flushed -= count
         if let window { self.window = window - count }
-        tellWritability()
+        reportWritability()
     }
 
-    private func tellWritability() {
+    private func reportWritability() {
         let level = unsent.readableBytes
         if isWritable, level > highWatermark {
             isWritable = false

@@ -194,7 +194,7 @@ import Testing
         #expect((1..<2000).contains(rejected))
     }
 
-    @Test func ofNothingItBeginsAnew() throws {
+    @Test func anEmptyArchiveRestoresAnEmptyPartition() throws {
         let restored = try restore(from: MemoryStore())
         #expect(restored.snapshot.endOffset == 0 && restored.snapshot.image.archive.isRestored && restored.batches.readableBytes == 0)
     }

@@ -7,7 +7,7 @@ import Testing
 struct MemberTests {
     private let settings = MemberSettings(heartbeatInterval: .seconds(3), topic: "t", patience: .seconds(1))
 
-    @Test func whatMembersSendIsWhatConsumersSend() throws {
+    @Test func membersSendTheConsumerProtocol() throws {
         let (first, second) = (try settings.metadata(1), try settings.metadata(2))
         #expect(first != second)
         #expect(ConsumerProtocol.topics(in: first) == ["t"])
@@ -16,7 +16,7 @@ struct MemberTests {
 
     @Test func theCoordinatorsTimeLeavesOutTheWaitForMembers() {
         let start = NIODeadline.now()
-        var course = RebalanceCourse()
+        var course = RebalanceTimeline()
         course.begun = start
         course.lastJoinSent = start + .seconds(3)
         course.lastJoinAnswered = start + .seconds(3) + .milliseconds(4)

@@ -41,7 +41,7 @@ struct PacerTests {
         #expect(sends[0].sent >= 9_000_000 && sends[0].sent < 9_100_000)
     }
 
-    @Test func whatIsLateIsSentAtOnceAndCountsFromWhenItWasDue() {
+    @Test func aLateRequestIsSentAtOnceAndTimedFromWhenItWasDue() {
         var pacer = Pacer(start: 0, total: 100, batchRecords: 10, rate: 1000, linger: 1_000_000)
         guard case .send(let records, let due) = pacer.next(at: 50_000_000) else { return #expect(Bool(false)) }
         #expect(records == 10 && due == 0)

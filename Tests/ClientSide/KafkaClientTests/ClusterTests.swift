@@ -26,11 +26,11 @@ struct ClusterTests {
                             $0.port = Int32(port)
                         }
                     }
-                    let told = Int32(leader.load(ordering: .relaxed))
+                    let reported = Int32(leader.load(ordering: .relaxed))
                     response.topics = [
                         .with {
                             $0.name = "t"
-                            $0.partitions = [.with { $0.leaderId = told }]
+                            $0.partitions = [.with { $0.leaderId = reported }]
                         }
                     ]
                     return .frames([try ScriptedServer.frame(response, to: header)])

@@ -95,8 +95,8 @@ struct ConnectionTests {
                 for number in 0..<200 {
                     group.addTask {
                         let request = MetadataRequest.with { $0.topics = [.with { $0.name = "t\(number)" }] }
-                        let answer = try await connection.send(request)
-                        #expect(answer.clusterId == "t\(number)")
+                        let response = try await connection.send(request)
+                        #expect(response.clusterId == "t\(number)")
                     }
                 }
                 try await group.waitForAll()
@@ -161,8 +161,8 @@ struct ConnectionTests {
             .frames(try (0..<3).prefix(1).map { _ in try ScriptedServer.frame(MetadataResponse.with { $0.clusterId = long }, to: header) })
         } _: { connection in
             for _ in 0..<3 {
-                let answer = try await connection.send(MetadataRequest())
-                #expect(answer.clusterId == long)
+                let response = try await connection.send(MetadataRequest())
+                #expect(response.clusterId == long)
             }
         }
     }

@@ -233,14 +233,14 @@ struct GroupTests {
         try await cluster.stop()
     }
 
-    @Test func whatConsumersWroteIsReadBack() throws {
+    @Test func consumerProtocolDataRoundTrips() throws {
         let places = [TopicPartition("b", 3), TopicPartition("a", 1), TopicPartition("b", 0)]
         #expect(ConsumerProtocol.partitions(in: try ConsumerProtocol.assignment(of: places)) == places.sorted())
         #expect(ConsumerProtocol.topics(in: try ConsumerProtocol.subscription(to: ["y", "x"])) == ["x", "y"])
         #expect(ConsumerProtocol.partitions(in: ByteBuffer()) == [])
     }
 
-    @Test func whatIsNoneOfTheirsIsToldFromIt() throws {
+    @Test func dataOfOtherProtocolsIsNotDecoded() throws {
         for bytes: [UInt8] in [[0], [0, 0], [0xFF, 0xFF, 0, 0, 0, 0], [0, 0, 0x7F, 0xFF, 0xFF, 0xFF], [0, 0, 0xAB, 0xAB, 0xAB, 0xAB]] {
             #expect(ConsumerProtocol.partitions(in: ByteBuffer(bytes: bytes)) == nil)
             #expect(ConsumerProtocol.topics(in: ByteBuffer(bytes: bytes)) == nil)

@@ -12,19 +12,19 @@ struct SplitterTests {
     func answersAreTheSameHoweverTheyAreRead(step: Int) throws {
         let bodies: [[UInt8]] = (4..<60).map { count in (0..<count * 7).map { UInt8(truncatingIfNeeded: $0 &* count) } }
         let bytes = Self.framed(bodies)
-        var splitter = AnswerSplitter(answerBytesMax: 1 << 20)
+        var splitter = ResponseSplitter(answerBytesMax: 1 << 20)
         var found: [[UInt8]] = []
         for start in stride(from: 0, to: bytes.count, by: step) {
             splitter.append(ByteBuffer(bytes: bytes[start..<min(bytes.count, start + step)]))
-            while let answer = try splitter.next() { found.append(Array(answer.readableBytesView)) }
+            while let response = try splitter.next() { found.append(Array(response.readableBytesView)) }
         }
         #expect(found == bodies)
     }
 
     @Test(arguments: [-1, 0, 3, 101] as [Int32])
     func aLengthThatNoAnswerHasIsAnErrorBeforeAnythingIsAllocated(length: Int32) {
-        var splitter = AnswerSplitter(answerBytesMax: 100)
+        var splitter = ResponseSplitter(answerBytesMax: 100)
         splitter.append(ByteBuffer(integer: length))
-        #expect(throws: AnswerSplitter.InvalidLength.self) { _ = try splitter.next() }
+        #expect(throws: ResponseSplitter.InvalidLength.self) { _ = try splitter.next() }
     }
 }

@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    @Test func whoIsClosedDoesNotConnectAgain() async throws {
+    @Test func aClosedClientDoesNotReconnect() async throws {
         try await withNode { header in
             header.apiKey == .metadata ? .nothing : nil
         } _: { client, requests in

@@ -121,7 +121,7 @@ def test_connectors_go_on_where_they_were(new_cluster, tmp_path):
             victim.kill()
             check(f"without {victim.address}")
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         for way in (signal.SIGTERM, signal.SIGKILL):
             worker.end(way)
             file.write()
@@ -217,7 +217,7 @@ def test_a_source_worker_writes_each_record_once(new_cluster, tmp_path):
             victim.kill()
             numbers.check(f"without {victim.address}", worker)
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         until("the worker is in a transaction", lambda: numbers.pause_in_transaction(worker), pause=1)
         worker.end(signal.SIGKILL)
         worker.start()

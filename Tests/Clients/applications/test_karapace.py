@@ -78,7 +78,7 @@ def test_schemas_stay(new_cluster, tmp_path):
             register()
             check()
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
             registry.kill()
             registry.start()
             check()

@@ -95,7 +95,7 @@ def test_members_share_a_group_with_other_libraries_and_outlive_its_coordinator(
         others = [group.member(), group.member("java")]
         for member in others:
             member.wait("ready")
-            member.tell("join")
+            member.send_command("join")
         group.wait_for("shared", lambda: group.shared_by([ours, *others]))
         generations = [member.generation() for member in others]
 
@@ -166,7 +166,7 @@ def test_only_committed_transactions_are_read_and_a_successor_fences(martlet: No
     assert read() == ["a", "a", "b", "c"]
 
 
-def test_over_tls_a_user_does_what_its_rights_allow_and_is_told_what_it_lacks(
+def test_over_tls_a_user_does_what_its_acls_allow_and_errors_name_the_missing_acl(
     new_node: Callable[..., Node], lines: Callable[..., Lines], tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     certificates = Certificates(tmp_path / "certificates")

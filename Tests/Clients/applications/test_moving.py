@@ -168,7 +168,7 @@ def test_shifted_offsets_are_translated_after_a_resumed_run_and_in_a_rollback(cl
     assert [row["new"] for row in json.loads(martlet(new, "groups", "import", "--output", "json", stdin=own))["partitions"]] == [10] * 3
     produce(old, topic, range(300, 303))
     ahead = commit(old, topic, {f"{topic}-ahead": 101})
-    assert "has only reached offset 100" in new.martlet("groups", "import", "--execute", password=ahead, status=1)
+    assert "has only reached offset 100" in new.martlet("groups", "import", "--execute", stdin=ahead, status=1)
     copy(old, new, topic)
 
     martlet(new, "groups", "reset-offsets", "martlet-copy", "--topic", topic, "--to-latest", "--execute")
@@ -203,7 +203,7 @@ def test_a_copy_is_exact_after_it_was_killed_before_in_and_after_a_write(cluster
     produce(old, topic, range(300))
     for share in (0, 0.5, 1):
         interrupted(clusters, topic, signal.SIGKILL, share).communicate()
-    assert "has only reached offset" in new.martlet("groups", "import", password=commit(old, topic, {topic: 100}), status=1)
+    assert "has only reached offset" in new.martlet("groups", "import", stdin=commit(old, topic, {topic: 100}), status=1)
     copy(old, new, topic)
     assert stored(old, topic) == stored(new, topic)
     assert_groups_move(old, new, topic, 70)
@@ -312,11 +312,11 @@ def test_an_import_says_which_offsets_it_cannot_translate(clusters: Clusters) ->
     (old, new), topic = clusters, create(clusters)
     produce(old, topic, range(30))
     exported = commit(old, topic, {topic: 2})
-    assert "are not translated" in new.martlet("groups", "import", password=exported)
-    assert "a reset does not translate" in new.martlet("groups", "reset-offsets", topic, "--from-file", "-", password=exported)
+    assert "are not translated" in new.martlet("groups", "import", stdin=exported)
+    assert "a reset does not translate" in new.martlet("groups", "reset-offsets", topic, "--from-file", "-", stdin=exported)
     commit(old, topic, {"martlet-copy": 5})
     assert "15 records copied" in copy(old, new, topic)
-    assert "the copy started at a later offset" in new.martlet("groups", "import", "--execute", password=exported, status=1)
+    assert "the copy started at a later offset" in new.martlet("groups", "import", "--execute", stdin=exported, status=1)
 
 
 def test_a_topic_that_is_not_there_is_neither_copied_nor_made(clusters: Clusters) -> None:

@@ -82,7 +82,7 @@ def test_counts_go_on_after_restarts(new_cluster, tmp_path, program):
             write(20)
             counter.wait_for(written)
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         counter.stop()
         for node in cluster.nodes:
             node.kill()

@@ -50,7 +50,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     cluster.nodes[2].kill()
     time.sleep(1)
     cluster.nodes[2].start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     for load in loads:
         load.finish(DEADLINE)
         assert not load.errors, load.errors[:3]
@@ -71,7 +71,7 @@ def test_records_outlive_the_store_the_nodes_and_the_cluster(new_cluster, seawee
     # What groups have committed is a file there a few seconds later, which `groups import` reads.
     wanted = {("readers", "ConfluentLoad"): 5, ("readers", "JavaLoad"): ends["JavaLoad"], ("höhere/Gruppe", "KafkaPythonLoad"): 7}
     lines = "".join(f'{{"group":"{group}","topic":"{topic}","partition":0,"offset":{offset}}}\n' for (group, topic), offset in wanted.items())
-    cluster.nodes[1].martlet("groups", "import", "-", "--execute", password=lines)
+    cluster.nodes[1].martlet("groups", "import", "-", "--execute", stdin=lines)
     committed = {group: cluster.nodes[2].martlet("groups", "export", group) for group, _ in wanted}
     for group, name in (("readers", "groups/readers.json"), ("höhere/Gruppe", "groups/h~C3~B6here~2FGruppe.json")):
         exported = re.sub(r'"cluster":"[^"]+",', "", committed[group])

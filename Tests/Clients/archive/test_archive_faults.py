@@ -104,7 +104,7 @@ def test_a_new_topic_is_listed_at_once(start: Start) -> None:
         assert json.loads(node.martlet("archive", "status", "--output", "json"))[-1:] == [{"topic": topic, "bytes": 0, "waitingBytes": 0}]
 
 
-def test_a_full_store_is_told_with_the_room_that_is_left(store: FaultyStore, start: Start) -> None:
+def test_a_full_store_is_reported_with_the_remaining_space(store: FaultyStore, start: Start) -> None:
     node = start()
     assert "no topic is archived" in node.martlet("archive", "status")
     values = fill(node, "t")

@@ -10,7 +10,7 @@ import pytest
 from adapters import Confluent
 from harness import store as s3
 from harness.archive import QUICK, archiving_cluster, archiving_node, figure
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.faulty_store import FaultyStore
 from harness.health import problems
 from harness.node import Node
@@ -133,7 +133,7 @@ def test_a_partition_that_restarts_empty_leaves_its_archived_records_alone(store
     shutil.rmtree(node.directory / "data")
 
     def is_recovered() -> bool:
-        return "t-0: recovered" in node.martlet("cluster", "recover", "--execute", status=None) or is_well(node)
+        return "t-0: recovered" in node.martlet("cluster", "recover", "--execute", status=None) or reports_healthy(node)
 
     # The new records pass the archived ones before the leader has seen its manifest.
     released = threading.Event()
@@ -191,7 +191,7 @@ def test_a_node_with_another_prefix_is_reported(store: FaultyStore, new_cluster:
 def test_stopping_the_nodes_one_by_one_archives_every_record(store: FaultyStore, new_cluster: Callable[..., Cluster]) -> None:
     cluster = archiving_cluster(new_cluster, store.endpoint, SLOW)
     cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "4", "--config", "remote.storage.enable=true")
-    cluster.wait_whole()
+    cluster.wait_healthy()
     cluster.nodes[0].martlet("archive", "flush")
     cluster.nodes[0].stop()
     for partition in range(4):
@@ -227,7 +227,7 @@ def test_only_changed_offsets_of_archived_topics_are_written(store: FaultyStore,
 
     def commit(offset: int) -> None:
         lines = "".join(f'{{"group":"{name}","topic":"{name}","partition":0,"offset":{offset}}}\n' for name in ("tiered", "plain"))
-        node.martlet("groups", "import", "-", "--execute", password=lines)
+        node.martlet("groups", "import", "-", "--execute", stdin=lines)
         node.martlet("archive", "flush")
 
     for topic in ("tiered", "plain"):

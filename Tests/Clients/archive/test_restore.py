@@ -97,7 +97,7 @@ def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(n
     lost = archiving_node(new_node, endpoint, {**CONFIG, **SECURED, "log.retention.bytes": "-1"})
     client = Confluent(lost.address)
     lost.martlet("cluster", "configure", "log.retention.ms=-1")
-    lost.martlet("users", "set", "alice", password="secret")
+    lost.martlet("users", "set", "alice", stdin="secret")
     lost.martlet("acls", "add", "alice", "--producer", "--topic", "ledger")
     lost.martlet("quotas", "set", "--principal", "alice", "producer_byte_rate=1000000")
     # SeaweedFS does not list what is under a name that ends in `.versions`.
@@ -188,7 +188,7 @@ def test_a_restore_into_the_old_cluster_is_refused(lost: Node, new_node: NewNode
 @pytest.mark.parametrize("options", ["", ":name=payments:read-only"])
 def test_a_user_cannot_name_another_topic_as_an_origin(new_node: NewNode, store: FaultyStore, options: str) -> None:
     node = archiving_node(new_node, store.endpoint, {**CONFIG, **SECURED})
-    node.martlet("users", "set", "alice", password="secret")
+    node.martlet("users", "set", "alice", stdin="secret")
     node.martlet("acls", "add", "alice", "--allow", "create", "--topic", "mine")
     words = ["topics", "create", "mine", "--config", "remote.storage.enable=true", "--config", f"archive.origin={'A' * 22}:0{options}"]
     login = ["--user", "alice", "--mechanism", SCRAM_256]

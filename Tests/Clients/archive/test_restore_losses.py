@@ -117,10 +117,10 @@ def test_offsets_without_a_first_recovery_point_need_the_operators_consent(new_n
     restore(node, "--latest", "--dry-run")
 
 
-def test_what_an_owner_has_not_restored_waits_for_a_later_run_or_owner(new_node: NewNode, store: FaultyStore) -> None:
+def test_unrestored_data_waits_for_a_later_run_or_owner(new_node: NewNode, store: FaultyStore) -> None:
     config = {**CONFIG, **SECURED}
     first = start_with_readers(new_node, store, config)
-    first.martlet("users", "set", "alice", password="secret")
+    first.martlet("users", "set", "alice", stdin="secret")
     first.martlet("acls", "add", "alice", "--producer", "--topic", "x")
     first.martlet("quotas", "set", "--principal", "alice", "producer_byte_rate=1000000")
     flush(first)

@@ -153,8 +153,8 @@ def test_consumers_wait_for_their_offsets_however_often_a_restore_is_interrupted
             member = (HostedMember if library == "java" else MemberProcess)(library, options)
             stack.callback(member.end)
             member.wait("ready")
-            member.tell("join")
-            member.tell("go")
+            member.send_command("join")
+            member.send_command("go")
             members.append(member)
         until("the consumers have their partition", lambda: all(member.owned() for member in members))
         time.sleep(3)  # for offset resets that must not happen

@@ -26,7 +26,7 @@ def queue():
     queue.end()
 
 
-def test_every_record_arrives_in_order_whoever_is_killed() -> None:
+def test_every_record_arrives_in_order_whichever_process_is_killed() -> None:
     """SeaweedMQ's broker listens on all addresses, whatever it is told. So the test runs in a network of its own, which has loopback alone."""
     weed()
     run_isolated(__file__, "isolated_kills")
@@ -70,7 +70,7 @@ def isolated_kills(new_cluster, queue):
         time.sleep(1)
         victim.start()
         time.sleep(2)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     for load in loads:
         load.finish(DEADLINE)
         assert not load.errors, load.errors[:3]

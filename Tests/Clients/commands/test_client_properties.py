@@ -46,7 +46,7 @@ def node(tmp_path_factory: pytest.TempPathFactory, certificates: Certificates) -
     node = Node(tmp_path_factory.mktemp("node"), settings, certificates)
     node.start()
     try:
-        node.martlet("users", "set", "alice", password=PASSWORD)
+        node.martlet("users", "set", "alice", stdin=PASSWORD)
         node.martlet("topics", "create", "marker")
         yield node
     finally:

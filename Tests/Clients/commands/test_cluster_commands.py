@@ -55,7 +55,7 @@ def test_leaderships_go_where_they_are_sent_and_stay(new_cluster):
 
 
 @pytest.mark.timeout(240)
-def test_a_new_node_is_told_how_to_start_and_gets_its_share(new_cluster):
+def test_a_new_node_gets_its_start_command_and_its_share(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad], partitions=4)
     settings = json.loads(run_cluster(cluster, "add-node", "4", "--print", "--output", "json").stdout)
@@ -77,7 +77,7 @@ def test_a_new_node_is_told_how_to_start_and_gets_its_share(new_cluster):
     assert moved == 14 * 3 // 4 and 3 <= count <= 8, (moved, replicas)
     # It has its share: there is nothing more to do.
     assert json.loads(run_cluster(cluster, "add-node", "4", "--output", "json").stdout) == {"node": 4, "partitionsMoved": 0}
-    cluster.wait_whole()
+    cluster.wait_healthy()
     status = json.loads(run_cluster(cluster, "status", "--output", "json").stdout)
     assert [node["id"] for node in json.loads(run_cluster(cluster, "nodes", "--output", "json").stdout)] == [1, 2, 3, 4]
     assert {node["knowsFeatureLevel"] for node in status["nodes"]} == {status["featureLevel"]}
@@ -120,7 +120,7 @@ def test_other_tools_move_partitions_call_moves_off_and_elect_leaders(new_cluste
     settled(second, before)
     fourth.start()
     admin.close()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     wait_for_progress(loads)
     finish(cluster, loads)
 
@@ -131,7 +131,7 @@ def test_a_node_that_comes_back_gets_its_leaderships_bit_by_bit(new_cluster):
     cluster = new_cluster()
     with Wire(cluster.host, cluster.port, 60) as wire:
         assert wire.create_topic("many", 900, replicas=3) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     first = cluster.nodes[0]
     # A node that stalls while it creates the partitions loses leaderships, and gets them back over some seconds.
     share = sum(partition["replicas"][0] == 1 for partition in cluster.partitions("many"))

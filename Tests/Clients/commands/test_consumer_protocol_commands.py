@@ -62,7 +62,7 @@ def share(*members: Consumer) -> None:
     until("the members share the partitions", is_shared)
 
 
-def test_describe_and_explain_show_who_has_yet_to_revoke(martlet: Node, topic: str) -> None:
+def test_describe_and_explain_show_pending_revocations(martlet: Node, topic: str) -> None:
     group = fresh("group")
     with member(martlet, group, topic, "anna") as anna:
         share(anna)

@@ -183,15 +183,15 @@ def test_a_windowed_key_is_decoded_and_a_key_that_is_not_printed_cannot_fail(sho
 
 def test_an_edit_of_the_decoded_value_is_rejected(shop: Shop) -> None:
     line, copy = json.loads(shop.consume(shop.customers(1), "--schema-registry", shop.registry.url, "-J").stdout), shop.topic()
-    shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line, sort_keys=True, indent=1))
+    shop.node.martlet("produce", copy, "--input", "json", stdin=json.dumps(line, sort_keys=True, indent=1))
     line["valueDecoded"]["id"] += 1
-    assert "valueDecoded was changed" in shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line), status=1)
+    assert "valueDecoded was changed" in shop.node.martlet("produce", copy, "--input", "json", stdin=json.dumps(line), status=1)
     del line["valueDecodedHash"]
-    assert "valueDecoded was ignored" in shop.node.martlet("produce", copy, "--input", "json", password=json.dumps(line))
+    assert "valueDecoded was ignored" in shop.node.martlet("produce", copy, "--input", "json", stdin=json.dumps(line))
     shop.check(copy, [{"id": 2**62, "name": "Name 0"}] * 2, "Avro")
 
 
-def test_the_console_writes_text_into_a_topic_with_a_schema_only_if_told_to(shop: Shop) -> None:
+def test_the_console_writes_text_into_a_topic_with_a_schema_only_on_request(shop: Shop) -> None:
     filled, empty = shop.customers(1), shop.topic()
     shop.client.register_schema(f"{empty}-value", Schema('"string"', "AVRO"))
     for topic in (filled, empty):
@@ -315,7 +315,7 @@ def test_aborted_and_open_records_are_marked_before_and_after_an_open_transactio
     assert [value == mark for value, mark in marks("oldest")] == [True] * 4 + [False] + [True] * 2
 
 
-def test_a_record_is_sent_again_byte_for_byte_and_not_by_a_viewer_who_may_only_look(shop: Shop) -> None:
+def test_a_record_is_resent_byte_for_byte_but_not_by_a_read_only_viewer(shop: Shop) -> None:
     topic, target = shop.topic(), shop.topic(3)
     shop.write(topic, bytes(range(256)) * 100, key=b"\xff", trace=b"\x00\xfe")
     [original] = shop.page(topic, whole=1)["records"]

@@ -66,7 +66,7 @@ def test_a_group_is_listed_and_described_with_its_members_and_lag(martlet, topic
     assert "no members" in table and topic in table
 
 
-def test_a_rebalance_is_explained_by_who_made_it(martlet, topic):
+def test_a_rebalance_names_the_member_that_caused_it(martlet, topic):
     group = fresh("group")
     first = consumer(martlet, group, topic)
     told = parsed(martlet, "groups", "explain", group, "--output", "json")
@@ -79,12 +79,12 @@ def test_a_rebalance_is_explained_by_who_made_it(martlet, topic):
     first.close()
 
 
-def test_an_unknown_group_is_told_with_what_to_do(martlet):
+def test_an_unknown_group_is_reported_with_a_remedy(martlet):
     for command in (["describe"], ["explain"], ["export"], ["delete"]):
         assert "groups list" in run(martlet, "groups", *command, fresh("none"), ok=False)
 
 
-def test_offsets_are_moved_only_when_told_to(martlet, topic):
+def test_offsets_are_reset_only_with_execute(martlet, topic):
     group = fresh("group")
     run(martlet, "groups", "reset-offsets", group, "--topic", topic, "--to-latest")
     assert "no such group" in run(martlet, "groups", "describe", group, ok=False)

@@ -71,7 +71,7 @@ def test_topics(node: Node) -> None:
     ("console-consumer --topic a --formatter my.Formatter", "not a recognized option"),
     ("console-producer --topic a --producer-property transactional.id=x", "not supported"),
 ])
-def test_what_is_not_supported_is_an_error(node: Node, line: str, problem: str) -> None:
+def test_unsupported_options_are_errors(node: Node, line: str, problem: str) -> None:
     assert kafka(node, line, status=1, warns=problem) == ""
 
 

@@ -82,7 +82,7 @@ def test_the_offsets_of_one_topic_are_deleted_while_the_group_consumes_another(m
         commit(martlet, group.name, old, {0: 3, 1: 4})
         commit(martlet, group.name, group.topic, {0: 0, 1: 0})
         member = group.member()
-        member.tell("join")
+        member.send_command("join")
         group.wait_shared([member])
         delete = ("groups", "delete-offsets", group.name, "--topic")
         assert "nothing was changed" in martlet.martlet(*delete, old)

@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient
 from kafka import KafkaAdminClient, TopicPartition
 
 from adapters.confluent import Confluent
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.durability import finish, wait_for_progress
 from harness.load import ConfluentLoad
 from harness.majority import COUNT, expect, fill, lose_disk
@@ -119,7 +119,7 @@ def test_one_node_grows_to_three_with_its_data_although_a_node_is_killed(new_clu
     first.arguments = with_peers
     cluster.start()
     # At this rate, node 3 is still copying when it is killed.
-    wait_until("the coordinators have three voters", lambda: is_well(first))
+    wait_until("the coordinators have three voters", lambda: reports_healthy(first))
     third.kill()
     unthrottled, third.arguments = third.arguments, [*third.arguments, "--set", "limits.snapshots.bytes-per-second=100"]
     cluster.start()
@@ -145,7 +145,7 @@ def test_one_node_grows_to_three_with_its_data_although_a_node_is_killed(new_clu
     assert [sorted(nodes) for nodes in replicas(first, "t") + replicas(first, "load")] == [[1, 2, 3]] * 6
 
     # The node that had everything is now dispensable.
-    wait_until("the cluster is healthy", lambda: is_well(first))
+    wait_until("the cluster is healthy", lambda: reports_healthy(first))
     first.kill()
     wait_for_progress([load])
     finish(cluster, [load])
@@ -188,7 +188,7 @@ def test_a_restored_cluster_names_the_recovery_and_any_node_leads_to_it(new_clus
     fill(cluster.address, "t")
     # The last batch of each partition need not have reached the node that is kept.
     fill(cluster.address, "t", first=COUNT)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert restored.stop() == 0
     for node in (emptied, other):
         lose_disk(node)
@@ -210,6 +210,6 @@ def test_a_restored_cluster_names_the_recovery_and_any_node_leads_to_it(new_clus
         assert f"{name}: recovered" in recovered
     for node in cluster.nodes:
         node.wait_ready(60)
-    wait_until("the cluster is healthy", lambda: is_well(emptied))
+    wait_until("the cluster is healthy", lambda: reports_healthy(emptied))
     expect(Confluent(cluster.address), "t")
     cluster.coordinator("any", of_transaction=True)

@@ -64,7 +64,7 @@ def test_a_setting_of_a_node_changes_while_it_runs(new_node, kind):
         ("max.connections.per.ip", "0", "only together with max.connections.per.ip.overrides"),
     ],
 )
-def test_what_cannot_be_is_refused_in_words(martlet, kind, name, value, words):
+def test_invalid_settings_are_rejected_with_a_reason(martlet, kind, name, value, words):
     client = kind(martlet.address)
     with pytest.raises(ClientError, match=words):
         client.change_node_settings(1, {name: value}, [])
@@ -72,7 +72,7 @@ def test_what_cannot_be_is_refused_in_words(martlet, kind, name, value, words):
         assert client.node_settings(1)[name].read_only
 
 
-def test_what_is_set_for_all_nodes_holds_on_each_and_after_restarts(new_cluster):
+def test_cluster_settings_apply_on_each_node_and_after_restarts(new_cluster):
     cluster = new_cluster()
     topic, small, large = fresh("limited"), [Record(b"x" * 500)], [Record(b"x" * 5000)]
     clients = [Confluent(node.address) for node in cluster.nodes]
@@ -99,7 +99,7 @@ def test_what_is_set_for_all_nodes_holds_on_each_and_after_restarts(new_cluster)
     for node in cluster.nodes:
         node.kill()
         node.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     all_say("2000", "DYNAMIC_DEFAULT_BROKER_CONFIG")
     assert configure(cluster, "--node", "2", "message.max.bytes=9000") == {"message.max.bytes": "9000"}
     assert configure(cluster, "--delete", "message.max.bytes") == {}

@@ -32,7 +32,7 @@ def test_keep_going_lists_every_failure_at_the_end():
     assert lines[-1] == "martlet simulate --seeds 3 --mutant plainBatchInsideTransaction --trace"
 
 
-def test_keep_going_without_a_failure_says_all_is_well():
+def test_keep_going_without_a_failure_reports_success():
     status, lines = simulate("--seeds", "1", "--nodes", "1", "--keep-going")
     assert status == 0 and lines[-1].endswith("all is well")
 

@@ -67,7 +67,7 @@ def test_leaderships_and_the_probe_wait_for_the_return_delay(new_cluster: Callab
     cluster = new_cluster(3, {"leader-return-delay-ms": delay * 1000})
     first, _, third = cluster.nodes
     first.martlet("topics", "create", "orders", "--partitions", "3")
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert third.stop() == 0
     until("other nodes lead", lambda: all(partition["leader"] in (1, 2) for partition in cluster.partitions("orders")))
 
@@ -102,7 +102,7 @@ def isolated_silent_dns(new_cluster: Callable[..., Cluster], tmp_path: pathlib.P
         silent.settimeout(DEADLINE)
         cluster.start()
         third.martlet("topics", "create", "orders", "--partitions", "1")
-        cluster.wait_whole()
+        cluster.wait_healthy()
         hosts.write_text("127.0.0.1 peer-2 peer-3\n")
         first.kill()
         until("a node looks up the dead one", lambda: b"peer-1" in silent.recv(512))
@@ -121,4 +121,4 @@ def test_a_decommissioned_node_can_be_admitted_before_it_starts(new_cluster: Cal
     first.martlet("cluster", "add-node", "4", "--admit-only")
     fourth.start()
     await_probe(fourth)
-    cluster.wait_whole()
+    cluster.wait_healthy()

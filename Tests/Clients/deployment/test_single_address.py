@@ -79,7 +79,7 @@ def create_topic(cluster: Cluster, prefix: str, partitions: int = 3) -> str:
         assert wire.create_topic(topic, partitions, replicas=3) == 0
     for node in cluster.nodes:
         cluster.leader(topic, 0, told_by=node)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     return topic
 
 
@@ -119,7 +119,7 @@ def test_tls_sasl_and_acls_apply_to_the_clients_own_principal(balancer: Balancer
     cluster, address = balancer.cluster, balancers[1].address
     node, certificates = cluster.nodes[0], cluster.certificates
     for login in (ALICE, MALLORY):
-        node.martlet("users", "set", login.user, password=f"{login.password}\n")
+        node.martlet("users", "set", login.user, stdin=f"{login.password}\n")
     node.martlet("acls", "add", "alice", "--allow", "all", "--topic", "private-", "--prefixed")
 
     def java(login: Login) -> dict[str, str]:

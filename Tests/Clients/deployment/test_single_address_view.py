@@ -37,7 +37,7 @@ def test_archived_records_are_read_through_any_node(new_cluster: Callable[..., C
     with Wire(node.host, node.port) as wire:
         for topic, replicas in topics.items():
             assert wire.create_topic(topic, 1, {"remote.storage.enable": "true", "local.retention.ms": "1", "segment.ms": "300"}, replicas) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     producer = Producer({"bootstrap.servers": addresses[0], "transactional.id": "writer"})
     producer.init_transactions(DEADLINE)
     for value, end in [(b"first", producer.commit_transaction), (b"aborted", producer.abort_transaction), (b"last", producer.commit_transaction)]:
@@ -60,7 +60,7 @@ def test_archived_records_are_read_through_any_node(new_cluster: Callable[..., C
     assert "copy" not in node.martlet("topics", "list")
 
 
-def test_commands_tell_the_truth_or_ask_for_a_direct_listener(new_cluster: Callable[..., Cluster]) -> None:
+def test_commands_are_accurate_or_require_a_direct_listener(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(config=CONFIG, start=False)
     address, node = start(cluster)[0], cluster.nodes[0]
 

@@ -152,7 +152,7 @@ def test_any_node_changes_the_address_of_another_for_an_authorized_user(new_clus
     until("every node has the address", lambda: all(advertised(node)[2] == address for node in cluster.nodes))
     with Wire(first.host, first.port) as wire:
         assert wire.create_topic("events", 3, replicas=3) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     leader = cluster.leader("events", 1)
     with Wire(leader.host, leader.port) as wire:
         until("the leader accepts records", lambda: wire.produce("events", 1, batch([b"x"]))[0] == 0)

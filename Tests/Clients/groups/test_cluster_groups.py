@@ -61,7 +61,7 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
                 assert all(now[p] >= seen[number][p] for p in now), f"{group.library}: committed offsets went from {seen[number]} to {now}"
                 seen[number] = now
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         finish(cluster, loads)
         assert [m.generation() for m in stay] == generations, "somebody rebalanced"
         for group, load in zip(groups, loads):
@@ -144,7 +144,7 @@ def test_librdkafka_finds_the_new_coordinator_after_its_heartbeats_have_stopped(
         until("OffsetFetch reaches the new coordinator", reads_its_offset, 40)
 
 
-def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
+def test_a_request_during_an_election_gets_the_new_coordinator(new_cluster):
     """Not that there is nobody: a client would come back only after its back-off, which is longer than an election."""
     cluster = new_cluster(config={"limits.groups.election-wait-max-ms": 10_000})
     create_topic(cluster, "t", 3)
@@ -160,7 +160,7 @@ def test_who_asks_during_an_election_is_told_its_outcome(new_cluster):
             with Wire(node.host, node.port) as wire:
                 assert all(wire.coordinator(group)[1] != victim.port for group in groups)
         victim.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
 
 
 def test_members_leave_through_any_node(new_cluster):
@@ -180,7 +180,7 @@ def test_members_leave_through_any_node(new_cluster):
             member.leave()
 
 
-def test_who_leaves_as_the_coordinator_changes_is_gone_at_once(new_cluster):
+def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_cluster):
     """Their partitions would lie still until their sessions end."""
     cluster = new_cluster()
     victim, groups = cluster.nodes[0], []
@@ -202,7 +202,7 @@ def test_who_leaves_as_the_coordinator_changes_is_gone_at_once(new_cluster):
             assert time.monotonic() < end, "the node does not get back what it led"
             for group in groups:
                 if group not in left and cluster.coordinator(group.name) is victim:
-                    group.members[0].tell("leave")
+                    group.members[0].send_command("leave")
                     left.add(group)
         for group in groups:
             group.members[0].finish()

@@ -39,7 +39,7 @@ class SlowLoad(ConfluentLoad):
 def leave(members: list[MemberProcess]) -> None:
     """All at the same time."""
     for member in members:
-        member.tell("leave")
+        member.send_command("leave")
     for member in members:
         member.wait("left")
         member.finish()
@@ -110,7 +110,7 @@ def test_nobody_loses_a_partition_when_the_coordinator_is_killed_or_paused(new_c
         victim.kill()
         wait_for_records(group, members)
         victim.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
 
         victim = cluster.coordinator(group.name)
         other = next(node for node in cluster.nodes if node is not victim)
@@ -213,7 +213,7 @@ def test_each_record_is_transformed_once_while_the_coordinator_is_killed(new_clu
             victim.kill()
             wait_for_progress()
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         for each in transformations:
             each.finish()
     finally:
@@ -240,7 +240,7 @@ def test_the_admin_clients_manage_a_consumer_group(martlet: Node) -> None:
 
         classic.leave()
         group.wait_shared([static])
-        static.tell("go")
+        static.send_command("go")
         static.wait("ack")
         at = {"group": group.name, "topic": group.topic}
         for call, options, error in [("delete-group", {}, "GroupNotEmpty"), ("delete-offsets", {"partitions": [0]}, "GroupSubscribedToTopic")]:
@@ -293,7 +293,7 @@ def test_the_protocol_becomes_available_when_a_rolling_upgrade_ends(new_cluster:
         assert node.stop() == 0
         node.program = None
         node.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
 
     with Group(cluster, "java", partitions=4, commit="batch") as group:
         members = group.working(1)

@@ -61,7 +61,7 @@ def test_a_dropped_connection_costs_nobody_its_place(request, proxied, library, 
     together(request, lambda **case: drops(*proxied, **case), timeout=180)
 
 
-def test_who_dies_in_a_cluster_is_replaced_soon(new_cluster):
+def test_a_dead_member_in_a_cluster_is_replaced_soon(new_cluster):
     """Before its heartbeats are known: that it has lost its connections to the other nodes too tells that it is dead. Sessions last 45 s."""
     cluster = new_cluster()
     for library in LIBRARIES:

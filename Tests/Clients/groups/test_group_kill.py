@@ -56,7 +56,7 @@ def members_of(node: Node, library: str, count: int, **options) -> Committers:
     for m in members:
         m.wait("ready")
     for n, m in enumerate(members):
-        m.tell("join")
+        m.send_command("join")
         group.wait_shared(members[: n + 1])
     return Committers(group, members, stays=True)
 
@@ -85,7 +85,7 @@ def test_acknowledged_commits_survive_sigkill_and_members_stay(new_node):
             flows.append(Trickle(node, group.topic, group.partitions, every=0.05))
         for c in all_of_them:
             for m in c.members:
-                m.tell("join" if not c.stays else "go")
+                m.send_command("join" if not c.stays else "go")
 
         def progress(timeout: float = DEADLINE) -> None:
             before = [c.count() for c in all_of_them]
@@ -120,7 +120,7 @@ def test_acknowledged_commits_survive_sigkill_and_members_stay(new_node):
         # What is on disk alone says the same.
         for c in all_of_them:
             for m in c.members:
-                m.tell("leave")
+                m.send_command("leave")
         for c in all_of_them:
             for m in c.members:
                 m.wait("left")

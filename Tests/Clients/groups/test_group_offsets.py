@@ -37,7 +37,7 @@ def code_of(work) -> int | None:
 
 
 @each()
-def test_what_one_commits_every_other_reads(martlet, kind: type[Groups]):
+def test_offsets_that_one_client_commits_are_read_by_every_other(martlet, kind: type[Groups]):
     topic, group = new_topic(martlet), fresh("g")
     said = "ünï 🐦" if kind.metadata else "by sarama"
     kind(martlet.address).commit(group, topic, {0: 7, 1: 1 << 40}, said)
@@ -79,7 +79,7 @@ def test_offsets_are_altered_only_where_nobody_consumes(martlet, kind: type[Grou
         library.alter(group.name, group.topic, {0: 5, 1: 6})
         assert library.committed(group.name, group.topic, [0, 1]) == {0: (5, ""), 1: (6, "")}
         m = group.member(commit="batch")
-        m.tell("join")
+        m.send_command("join")
         group.wait_shared([m])
         assert library.describe(group.name) == ("stable", 1)
         assert code_of(lambda: library.alter(group.name, group.topic, {0: 1})) == 25  # UNKNOWN_MEMBER_ID
@@ -96,7 +96,7 @@ def test_offsets_are_deleted_only_where_nobody_is_subscribed(martlet):
         for topic in (group.topic, other):
             library.commit(group.name, topic, {0: 5, 1: 6})
         m = group.member(commit="batch")
-        m.tell("join")
+        m.send_command("join")
         group.wait_shared([m])
         assert code_of(lambda: library.delete_offsets(group.name, group.topic, [0])) == 86  # GROUP_SUBSCRIBED_TO_TOPIC
         library.delete_offsets(group.name, other, [0])
@@ -129,7 +129,7 @@ def reset(node: Node, library: str) -> None:
     with Group(node, library, partitions=2, commit="batch") as group:
         flow = Trickle(node, group.topic, group.partitions, every=0.01)
         first = group.member()
-        first.tell("join")
+        first.send_command("join")
         group.wait_for("some consumed", lambda: len(set(group.consumed())) > 40)
         ends = flow.stop()
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
@@ -139,7 +139,7 @@ def reset(node: Node, library: str) -> None:
         assert group.committed() == ends
         ConfluentGroups(node.address).alter(group.name, group.topic, {0: 3, 1: ends[1] - 1})
         second = group.member()
-        second.tell("join")
+        second.send_command("join")
         expected = {(0, o) for o in range(3, ends[0])} | {(1, ends[1] - 1)}
         group.wait_for("read again", lambda: set(second.records()) >= expected)
         second.leave()

@@ -68,7 +68,7 @@ def test_a_topic_recreated_while_coordinators_are_frozen_inherits_no_offsets(new
     first.martlet("topics", "create", "orders", "--partitions", "1")
     time.sleep(1)
     cluster.resume(frozen)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     for name in names:
         with contextlib.closing(Consumer({"bootstrap.servers": first.address, "group.id": name})) as consumer:
             assert consumer.committed([TopicPartition("orders", 0)], DEADLINE)[0].offset == OFFSET_INVALID
@@ -88,7 +88,7 @@ def test_a_static_member_may_restart_at_once_after_a_crash(new_node: Callable[..
         for old, new in zip(crashing, restarts):
             new.wait("ready")
             old.kill()
-            new.tell("join")
+            new.send_command("join")
         group.wait_shared(restarts, timeout=30)
         assert not [error for member in restarts for error in member.errors()]
 

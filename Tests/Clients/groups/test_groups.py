@@ -30,17 +30,17 @@ def life(node: Node, library: str, assignor: str) -> None:
         for m in group.members:
             m.wait("ready")
         flow = Trickle(node, group.topic, group.partitions)
-        a.tell("join")
+        a.send_command("join")
         group.wait_shared([a])
-        b.tell("join")
+        b.send_command("join")
         group.wait_shared([a, b])
-        c.tell("join")
+        c.send_command("join")
         group.wait_shared([a, b, c])
         # kafka-go leaves by closing its connection. Within a second of the closes of a rebalance, that looks like an outage of the path.
         time.sleep(2 if library == "kafka-go" else 0.5)
         b.leave()
         group.wait_shared([a, c], timeout=20)  # sooner than its session would end
-        d.tell("join")
+        d.send_command("join")
         group.wait_shared([a, c, d])
         ends = flow.stop()
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
@@ -73,7 +73,7 @@ def death(node: Node, library: str) -> tuple[float, float, float]:
             m.wait("ready")
         flow = Trickle(node, group.topic, group.partitions)
         for n, m in enumerate((a, c, b)):
-            m.tell("join")
+            m.send_command("join")
             group.wait_shared([a, c, b][: n + 1])
         time.sleep(4)  # past the first heartbeats
         generation = a.generation()
@@ -112,16 +112,16 @@ def static_return(node: Node, library: str) -> None:
             m.wait("ready")
         flow = Trickle(node, group.topic, group.partitions)
         for n, m in enumerate((a, b, c)):
-            m.tell("join")
+            m.send_command("join")
             group.wait_shared([a, b, c][: n + 1])
         generation, owned = a.generation(), {m: m.owned() for m in (a, b, c)}
         before = len(a.all("assigned", "revoked"))
         b.kill()
         time.sleep(3.5)  # longer than the grace that a dynamic member would have
-        again_b.tell("join")
+        again_b.send_command("join")
         group.wait_shared([a, again_b, c], timeout=20)
         c.leave()
-        again_c.tell("join")
+        again_c.send_command("join")
         group.wait_shared([a, again_b, again_c], timeout=20)
         time.sleep(3.5)  # a heartbeat of each would tell of a rebalance by now
         assert again_b.owned() == owned[b] and again_c.owned() == owned[c] and a.owned() == owned[a]
@@ -184,7 +184,7 @@ def crossing(node: Node, mix: str) -> None:
             m.wait("ready")
         flow = Trickle(node, group.topic, group.partitions)
         for n, m in enumerate(members):
-            m.tell("join")
+            m.send_command("join")
             group.wait_shared(members[: n + 1])
         members[0].leave()
         group.wait_shared(members[1:], timeout=20)

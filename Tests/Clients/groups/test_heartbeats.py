@@ -48,9 +48,9 @@ def lives_watched(node: Node, proxy: Proxy, pace: Pace, library: str, hurried: b
         for m in group.members:
             m.wait("ready")
         flow = Trickle(node, group.topic, group.partitions, every=0.7)
-        a.tell("join")
+        a.send_command("join")
         group.wait_shared([a])
-        b.tell("join")
+        b.send_command("join")
         group.wait_shared([a, b])
         time.sleep(7)
         ends = flow.stop()
@@ -108,7 +108,7 @@ def static_departure(node: Node, library: str) -> tuple[float, float]:
     """How long a static member takes to close, from a moment at which its heartbeat is held open if it ever is."""
     with Group(node, library, partitions=2, assignor=EAGER[library]) as group:
         a = group.member(instance="i")
-        a.tell("join")
+        a.send_command("join")
         group.wait_shared([a])
         time.sleep(3.6)
         a.leave()
@@ -133,7 +133,7 @@ def rebalance_times(node: Node, library: str, index: int) -> list[tuple[str, flo
         a, b, c = (group.member() for _ in range(3))
         for m in group.members:
             m.wait("ready")
-        a.tell("join")
+        a.send_command("join")
         group.wait_shared([a])
         times = []
         for name, who, word, members in (
@@ -143,7 +143,7 @@ def rebalance_times(node: Node, library: str, index: int) -> list[tuple[str, flo
         ):
             time.sleep(3.5 + chance.uniform(0, 3))  # at any moment between two heartbeats
             generation = a.generation()
-            who.tell(word)
+            who.send_command(word)
             done = group.wait_shared(members)
             times.append((name, group.rebalance_begun(generation), done))
         settled = group.rebalances()

@@ -104,7 +104,7 @@ def test_a_reset_by_javas_admin_client_is_undone_after_the_coordinator_was_kille
         assert done["executed"] and [(row["committed"], row["new"]) for row in done["partitions"]] == [(100, 40), (100, 50)]
     finally:
         coordinator.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert java.committed(group, "orders", [0, 1]) == before
     assert events(node, group)[1:] == [("reset", [(100, 40), (100, 50)])]
 
@@ -197,7 +197,7 @@ def test_a_group_returns_to_its_commits_from_before_a_bad_deployment(cluster: Cl
 def test_the_history_needs_describe_on_the_group_and_hides_other_topics(new_node: Callable[..., Node]) -> None:
     authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512", "authorizer.class.name": authorizer, "super.users": "User:ANONYMOUS"})
-    node.martlet("users", "set", "alice", password="secret\n")
+    node.martlet("users", "set", "alice", stdin="secret\n")
     node.martlet("topics", "create", "news", "salaries", "--partitions", "1")
     wait_for_history(node)
     node.martlet("groups", "reset-offsets", "app", "--topic", "news", "--topic", "salaries", "--to-earliest", "--execute")

@@ -18,4 +18,4 @@ def acls(node: Node, *words: str, status: int = 0) -> str:
 
 def add_users(node: Node) -> None:
     for login in (ALICE, MALLORY):
-        node.martlet("users", "set", login.user, password=f"{login.password}\n")
+        node.martlet("users", "set", login.user, stdin=f"{login.password}\n")

@@ -70,7 +70,7 @@ class Cluster:
             node.launch()
         for node in fresh:
             node.wait_ready(timeout)
-        self.wait_whole(timeout)
+        self.wait_healthy(timeout)
 
     def add(self) -> Node:
         """One more node, which joins those that are there."""
@@ -82,7 +82,7 @@ class Cluster:
         node.start()
         return node
 
-    def wait_whole(self, timeout: float = DEADLINE) -> None:
+    def wait_healthy(self, timeout: float = DEADLINE) -> None:
         """Until every running node lists every node, a controller, and a leader and all replicas for each partition."""
         end = time.monotonic() + timeout
         while True:
@@ -176,7 +176,7 @@ class Cluster:
             node.kill()
 
 
-def is_well(node: Node) -> bool:
+def reports_healthy(node: Node) -> bool:
     """Whether `martlet cluster status`, asked of this node, finds nothing missing."""
     status = subprocess.run([binary(), "cluster", "status", "--bootstrap", node.address], capture_output=True, timeout=DEADLINE)
     return status.returncode == 0

@@ -77,6 +77,6 @@ def write_while_each_node_dies(cluster: Cluster, states: list[State], up_seconds
         victim.kill()
         time.sleep(down_seconds)
         victim.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
     for state in states:
         state.finish()

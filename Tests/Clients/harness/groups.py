@@ -13,7 +13,7 @@ KIP_848_LIBRARIES = ["java", "confluent"]
 def join(group: Group, library: str, **options: object) -> MemberProcess:
     member = group.member(library, **options)
     member.wait("ready")
-    member.tell("join")
+    member.send_command("join")
     return member
 
 

@@ -54,4 +54,4 @@ def recover_from(survivor: Node, cluster: Cluster) -> None:
     command(survivor, "recover", "--execute")
     for node in others:
         node.wait_ready(60)
-    cluster.wait_whole(60)
+    cluster.wait_healthy(60)

@@ -73,7 +73,7 @@ class MemberProcess:
             self.events.append(event)
             self.news.notify_all()
 
-    def tell(self, word: str) -> None:
+    def send_command(self, word: str) -> None:
         try:
             self.process.stdin.write(word + "\n")
             self.process.stdin.flush()
@@ -162,7 +162,7 @@ class MemberProcess:
 
     def leave(self, timeout: float = DEADLINE) -> None:
         """Closes its consumer, and ends."""
-        self.tell("leave")
+        self.send_command("leave")
         self.wait("left", timeout)
         self.finish()
 
@@ -189,7 +189,7 @@ class HostedMember(MemberProcess):
         self.machine.warm(self.options)
         self.number = self.machine.host(self.options, self.hear)
 
-    def tell(self, word: str) -> None:
+    def send_command(self, word: str) -> None:
         self.machine.command(self.number, word)
 
     def finish(self) -> None:
@@ -203,7 +203,7 @@ class HostedMember(MemberProcess):
 
     def end(self) -> None:
         if not self.all("ended"):
-            self.tell("end")
+            self.send_command("end")
 
 
 class Trickle:
@@ -273,10 +273,10 @@ class Group:
         members = [self.member() for _ in range(count)]
         for n, member in enumerate(members):
             member.wait("ready")
-            member.tell("join")
+            member.send_command("join")
             self.wait_shared(members[: n + 1])
         for member in members:
-            member.tell("go")
+            member.send_command("go")
         return members
 
     def wait_for(self, what: str, condition, timeout: float = DEADLINE) -> float:

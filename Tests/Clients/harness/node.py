@@ -176,11 +176,11 @@ class Node:
         """SIGKILL, and waits until the process is gone."""
         self._end(signal.SIGKILL, DEADLINE)
 
-    def martlet(self, *words: str, bootstrap: str = "", password: str = "", status: int | None = 0, **environment: str) -> str:
+    def martlet(self, *words: str, bootstrap: str = "", stdin: str = "", status: int | None = 0, **environment: str) -> str:
         """What a command says that is sent to this node, or to another door of it, and ends as it should (None: in any way)."""
         # A command that is meant to fail may do so only at its timeout.
         command = [binary(), *words, "--timeout", str(DEADLINE if status == 0 else 10), "--bootstrap", bootstrap or self.address]
-        done = subprocess.run(command, input=password, capture_output=True, text=True, timeout=2 * DEADLINE, env={**os.environ, **environment})
+        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=2 * DEADLINE, env={**os.environ, **environment})
         assert status is None or done.returncode == status, f"{words}: status {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done.stdout + done.stderr
 

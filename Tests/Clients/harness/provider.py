@@ -20,7 +20,7 @@ class Provider:
         self.key = self.new_key("first")
         self.published = [self.key]
         self.asked = 0
-        self.is_well = True
+        self.reports_healthy = True
         self.bearer: str | None = None
         """The token that requests must carry, as for the keys of Kubernetes."""
         provider = self
@@ -28,7 +28,7 @@ class Provider:
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
                 provider.asked += 1
-                known = provider.is_well and self.path == "/keys"
+                known = provider.reports_healthy and self.path == "/keys"
                 is_allowed = self.headers["Authorization"] == (provider.bearer and f"Bearer {provider.bearer}")
                 body = provider.public.encode()
                 self.send_response((200 if known else 503) if is_allowed else 401)

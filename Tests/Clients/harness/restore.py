@@ -58,7 +58,7 @@ def write(node: Node, topic: str, texts: list[bytes], partition: int = 0, **fiel
 
 def commit(node: Node, group: str, topic: str, offset: int) -> None:
     line = json.dumps({"group": group, "topic": topic, "partition": 0, "offset": offset})
-    node.martlet("groups", "import", "-", "--execute", password=line)
+    node.martlet("groups", "import", "-", "--execute", stdin=line)
 
 
 def committed(node: Node, group: str, topic: str) -> int:

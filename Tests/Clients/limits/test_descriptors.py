@@ -59,7 +59,7 @@ def test_a_node_serves_more_partitions_than_it_may_open_files(new_node):
     assert "too many open files" not in node.log.read_text()
 
 
-def test_a_listener_that_gets_no_connection_rests(new_node):
+def test_a_listener_that_cannot_accept_pauses(new_node):
     node = new_node()
     most = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)[0]
     # Not as many as it has now: one of those may be about to close, such as the connection that asked whether it is ready.

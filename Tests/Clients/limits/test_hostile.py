@@ -113,7 +113,7 @@ def test_garbage_closes_the_connection_and_takes_no_memory(node, what):
         assert w.closed_within(20), "the connection is still open"
 
 
-def test_a_truncated_frame_and_a_close_are_no_news(node):
+def test_a_truncated_frame_and_a_close_are_not_logged(node):
     with wire(node) as w:
         w.raw(struct.pack(">i", 1000) + b"\x00\x03\x00\x01")
     for cut in range(1, 60, 7):

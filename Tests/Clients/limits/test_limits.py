@@ -66,14 +66,14 @@ def test_other_sites_get_no_admin_page_but_probes_and_prometheus_do(new_node: Ne
 def test_a_console_session_ends_with_its_password(new_node: NewNode) -> None:
     node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512"})
     for user in ("alice", "bob", "carol"):
-        node.martlet("users", "set", user, password="secret\n")
+        node.martlet("users", "set", user, stdin="secret\n")
     alice, bob, carol = (Api(node, user=user, password="secret") for user in ("alice", "bob", "carol"))
     bob.call("topics")
     with alice.stream("topics") as stream:
         assert stream.readline() == b"event: page\n"
         node.martlet("users", "delete", "alice")
         assert stream.read().endswith(b"data: 401 log in first\n\n")
-    node.martlet("users", "set", "bob", password="another\n")
+    node.martlet("users", "set", "bob", stdin="another\n")
     bob.call("topics", status=401)
     carol.call("topics")
 
@@ -95,7 +95,7 @@ def test_a_console_session_ends_when_its_oauth_token_expires(new_node: NewNode) 
 def test_a_command_reports_its_change_even_if_it_may_not_read_the_result(new_node: NewNode) -> None:
     authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512", "authorizer.class.name": authorizer, "super.users": "User:ANONYMOUS"})
-    node.martlet("users", "set", "alice", password="secret\n")
+    node.martlet("users", "set", "alice", stdin="secret\n")
     node.martlet("acls", "add", "alice", "--allow", "create", "--topic", "orders")
     node.martlet("acls", "add", "alice", "--allow", "alter-configs", "--cluster")
     node.martlet("acls", "add", "alice", "--deny", "describe-configs", "--cluster")

@@ -64,7 +64,7 @@ def node(tmp_path_factory) -> Node:
 
 
 @pytest.mark.parametrize("send", [by_librdkafka, by_kafka_python, by_java], ids=["librdkafka", "kafka-python", "java"])
-def test_who_sends_too_much_is_slowed_down(node, send):
+def test_a_producer_over_its_quota_is_throttled(node, send):
     topic, client = fresh("noisy"), fresh("client")
     Confluent(node.address).create_topic(topic, 1)
     node.martlet("quotas", "set", "--client-id", client, f"producer_byte_rate={QUOTA}")
@@ -77,7 +77,7 @@ def test_who_sends_too_much_is_slowed_down(node, send):
     assert Metrics(node).values("martlet_quota_rest_seconds_total") == throttled
 
 
-def test_who_reads_too_much_is_slowed_down(node):
+def test_a_consumer_over_its_quota_is_throttled(node):
     topic, client = fresh("read"), fresh("client")
     Confluent(node.address).create_topic(topic, 1)
     by_librdkafka(node.address, topic, "writer")
@@ -135,5 +135,5 @@ def test_quotas_are_the_whole_clusters(new_cluster):
         node.kill()
     for node in cluster.nodes:
         node.launch()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert seconds(lambda: by_librdkafka(cluster.nodes[1].address, "shared", "anybody")) >= 3

@@ -71,7 +71,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     node = Node(directory / "node", config, Certificates(directory / "tls"))
     try:
         node.start()
-        node.martlet("users", "set", "alice", password=f"{PASSWORD}\n")
+        node.martlet("users", "set", "alice", stdin=f"{PASSWORD}\n")
         yield node
     finally:
         node.stop()

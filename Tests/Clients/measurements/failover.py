@@ -25,9 +25,9 @@ def floor(library: str, kills: int, how: str) -> list[float]:
     try:
         for member in members:
             member.wait("ready")
-            member.tell("join")
+            member.send_command("join")
             member.wait("assigned")
-            member.tell("go")
+            member.send_command("go")
             member.wait("ack")
         for _ in range(kills):
             time.sleep(1)
@@ -66,7 +66,7 @@ def back(cluster: Cluster, victim: Node, how: str) -> None:
         administer(cluster, "activate", victim)
     else:
         victim.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
 
 
 def administer(cluster: Cluster, command: str, node: Node) -> None:

@@ -85,7 +85,7 @@ def main(rounds: int) -> None:
         node = Node(pathlib.Path(directory), {"sasl.enabled.mechanisms": MECHANISM.decode()})
         node.start()
         atexit.register(node.kill)
-        node.martlet("users", "set", USER.decode(), password=PASSWORD.decode())
+        node.martlet("users", "set", USER.decode(), stdin=PASSWORD.decode())
         alone, beside = [], []
         for _ in range(rounds):
             alone.append(heartbeats(node))

@@ -56,7 +56,7 @@ def main() -> int:
         try:
             with Wire(cluster.host, cluster.port) as wire:
                 assert wire.create_topic("load", PARTITIONS, replicas=3) == 0
-            cluster.wait_whole()
+            cluster.wait_healthy()
             threads = [threading.Thread(target=read_slowly, args=(cluster, i, ended)) for i in range(READERS)]
             for thread in threads:
                 thread.start()

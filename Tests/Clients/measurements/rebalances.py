@@ -41,7 +41,7 @@ def measure_changes(group: Group, rounds: int, pause: float) -> None:
             members.append(newcomer := group.member())
             newcomer.wait("ready")
             idle(pause)
-            newcomer.tell("join")
+            newcomer.send_command("join")
             joins.append(group.wait_shared(members) - newcomer.wait("joining")["t"])
         for _ in range(2):
             idle(pause)
@@ -57,7 +57,7 @@ def measure_kills(group: Group, rounds: int, pause: float) -> None:
     for _ in range(rounds):
         victim = group.member(alone=True)
         victim.wait("ready")
-        victim.tell("join")
+        victim.send_command("join")
         group.wait_shared([*members, victim])
         idle(pause)
         victim.kill()
@@ -82,7 +82,7 @@ def measure_failovers(cluster: Cluster, group: Group, rounds: int, pause: float)
         group.wait_for("committing", lambda: all(event and event[-1]["t"] > killed_at + 2 for event in (m.all("ack") for m in members)))
         pauses += [longest_pause(member, killed_at) for member in members]
         victim.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
         time.sleep(5)  # the node takes its leaderships back
     lost = sum(len(event["parts"]) for member in members for event in member.all("revoked", "lost") if event["t"] > began)
     report(group.library, "commits resume after the coordinator is killed", pauses, partitions_lost=lost)

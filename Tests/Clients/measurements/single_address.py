@@ -32,7 +32,7 @@ def bench(mode: str, address: str, topic: str, *options: object) -> dict[str, An
 
 def measure(cluster: Cluster, address: str, topic: str) -> dict[str, float]:
     cluster.nodes[0].martlet("topics", "create", topic, "--partitions", "6")
-    cluster.wait_whole()
+    cluster.wait_healthy()
     produced = bench("produce", address, topic, "--records", RECORDS, "--connections", 3, "--batch-records", 1000, "--idempotent")
     # One read takes only a fraction of a second.
     reads = [bench("consume", address, topic, "--connections", 3) for _ in range(3)]

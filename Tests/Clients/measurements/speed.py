@@ -61,7 +61,7 @@ def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, 
         cluster.start()
         for topic, partitions in TOPICS.items():
             cluster.nodes[0].martlet("topics", "create", topic, "--partitions", str(partitions))
-        cluster.wait_whole()
+        cluster.wait_healthy()
         yield cluster
 
 

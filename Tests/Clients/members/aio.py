@@ -64,7 +64,7 @@ class AioMember(Member):
                 continue
             if await self.deal() and self.commit_mode == "batch":
                 await self.commit(self.due())
-        self.tell("leaving")
+        self.emit("leaving")
         for _ in self.last_tries():
             if await self.commit(self.due()):
                 break

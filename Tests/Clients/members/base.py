@@ -43,7 +43,7 @@ class Member(abc.ABC):
         self.going = threading.Event()
         self.leaving = threading.Event()
 
-    def tell(self, event: str, **facts) -> None:
+    def emit(self, event: str, **facts) -> None:
         line = json.dumps({"e": event, "t": time.time(), **facts})
         with self.lock:
             sys.stdout.write(line + "\n")
@@ -63,20 +63,20 @@ class Member(abc.ABC):
 
     def took_over(self, parts, generation: int | None) -> None:
         self.owned |= set(parts)
-        self.tell("assigned", parts=sorted(parts), generation=generation)
+        self.emit("assigned", parts=sorted(parts), generation=generation)
 
     def let_go(self, parts, event: str = "revoked") -> None:
         parts = set(parts) & self.owned
         self.owned -= parts
         for p in parts:
             self.positions.pop(p, None)
-        self.tell(event, parts=sorted(parts))
+        self.emit(event, parts=sorted(parts))
 
     def consumed(self, batch: list[tuple[int, int]]) -> None:
         """Records that the application has dealt with, as (partition, offset)."""
         for p, offset in batch:
             self.positions[p] = offset + 1
-        self.tell("records", records=batch)
+        self.emit("records", records=batch)
 
     def due(self, parts=None) -> dict[int, int]:
         """What is to be committed now for these partitions, or for all: by partition, the next offset."""
@@ -89,12 +89,12 @@ class Member(abc.ABC):
         return {p: o for p, o in self.positions.items() if parts is None or p in parts}
 
     def acknowledged(self, offsets: dict[int, int], began: float) -> None:
-        self.tell("ack", offsets=offsets, took=time.time() - began, generation=self.generation())
+        self.emit("ack", offsets=offsets, took=time.time() - began, generation=self.generation())
 
     def refused(self, offsets: dict[int, int], began: float, error: BaseException | str) -> None:
         between = "REBALANCE_IN_PROGRESS" in str(error) or "RebalanceInProgress" in repr(error) or "already rebalanced" in str(error)
         verdict = "postponed" if between and self.leaving.is_set() else "refused"
-        self.tell(verdict, offsets=offsets, took=time.time() - began, what=str(error)[:300] or type(error).__name__)
+        self.emit(verdict, offsets=offsets, took=time.time() - began, what=str(error)[:300] or type(error).__name__)
 
     LAST_COMMIT_WITHIN = 15
     """Seconds. The last commit is refused while the group is between two generations. That lasts until the slowest member's next heartbeat, 3 s
@@ -108,7 +108,7 @@ class Member(abc.ABC):
         end = time.monotonic() + self.LAST_COMMIT_WITHIN
         while time.monotonic() < end:
             yield
-        self.tell("error", what=f"leaves without its last commit, which was refused for {self.LAST_COMMIT_WITHIN} s")
+        self.emit("error", what=f"leaves without its last commit, which was refused for {self.LAST_COMMIT_WITHIN} s")
 
     @abc.abstractmethod
     def generation(self) -> int:
@@ -122,12 +122,12 @@ class Member(abc.ABC):
     def main(cls) -> None:
         member = cls(json.loads(sys.argv[1]))
         threading.Thread(target=member.listen, daemon=True).start()
-        member.tell("ready")
+        member.emit("ready")
         member.may_join.wait()
         try:
-            member.tell("joining")
+            member.emit("joining")
             member.run()
         except Exception as e:
-            member.tell("error", what=f"{type(e).__name__}: {e}")
+            member.emit("error", what=f"{type(e).__name__}: {e}")
             raise
-        member.tell("left")
+        member.emit("left")

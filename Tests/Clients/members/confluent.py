@@ -56,12 +56,12 @@ class ConfluentMember(Member):
             if message is None:
                 continue
             if message.error():
-                self.tell("error", what=str(message.error()))
+                self.emit("error", what=str(message.error()))
                 continue
             self.consumed([(message.partition(), message.offset())])
             if self.commit_mode == "batch":
                 self.commit(self.due())
-        self.tell("leaving")
+        self.emit("leaving")
         for _ in self.last_tries():
             if self.commit(self.due()):
                 break

@@ -73,7 +73,7 @@ class KafkaPythonMember(Member):
                 continue
             if self.deal() and self.commit_mode == "batch":
                 self.commit(self.due())
-        self.tell("leaving")
+        self.emit("leaving")
         for _ in self.last_tries():
             if self.commit(self.due()):
                 break

@@ -157,7 +157,7 @@ def test_metrics_count_what_clients_did(martlet):
     assert shown["count"] >= 1 and any(c["requests"] >= 7 for c in shown["connections"])
 
 
-def test_certificates_and_failed_handshakes_are_told(new_node, tmp_path):
+def test_certificates_and_failed_handshakes_are_reported(new_node, tmp_path):
     certificates = Certificates(tmp_path / "certificates")
     node = new_node(certificates=certificates)
     file = certificates.certificate("node-1")
@@ -201,14 +201,14 @@ def test_the_other_nodes_are_seen_to_go_and_come(new_cluster):
     assert metrics.sum("martlet_raft_under_replicated_groups") > 0
     assert ask(first, "/ready") == (200, "ready\n")
     victim.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     while Metrics(first).sum("martlet_raft_under_replicated_groups"):
         assert time.monotonic() < end + DEADLINE, Metrics(first).text
         time.sleep(0.1)
 
     # Partitions with two replicas lose their leaders with one node. A load balancer must keep the other nodes.
     first.martlet("topics", "create", "pairs", "--partitions", "6", "--replication-factor", "2")
-    cluster.wait_whole()
+    cluster.wait_healthy()
     victim.kill()
     until("the node is not ready", lambda: "have no leader" in ask(first, "/ready")[1])
     assert ask(first, "/ready?partial") == (200, "ready\n")
@@ -250,7 +250,7 @@ def test_lag_in_seconds_is_the_age_of_the_first_record_not_read(new_node):
     check()
 
 
-def test_an_exposed_admin_port_wants_a_token_and_tells_health_without(new_node):
+def test_an_exposed_admin_port_needs_a_token_except_for_health(new_node):
     node = new_node(start=False)
     node.admin_host = "0.0.0.0"
     node.launch()
@@ -306,11 +306,11 @@ def test_the_admin_port_speaks_tls_and_takes_client_certificates(new_node, tmp_p
     assert subprocess.run(health, capture_output=True, text=True, timeout=DEADLINE, env=listeners).stdout == "ready\n"
 
 
-def test_raft_groups_that_are_not_well_are_named(new_cluster):
+def test_unhealthy_raft_groups_are_named(new_cluster):
     cluster, topic = new_cluster(), fresh("raft")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 1, replicas=3) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     offsets(Confluent(cluster.address).produce(topic, 0, [Record(b"x")]))
     leader = cluster.leader(topic, 0)
     end = time.monotonic() + DEADLINE

@@ -181,7 +181,7 @@ def test_the_picture_shows_what_members_own_and_follows_them(page: Page, cluster
         expect(rows(page, "Records").get_by_role("button")).to_have_text([str(offset) for offset in range(ORDERS - 7, ORDERS)])
 
 
-def test_the_picture_shows_who_has_yet_to_revoke(page: Page, cluster: Cluster) -> None:
+def test_the_picture_shows_pending_revocations(page: Page, cluster: Cluster) -> None:
     commit(cluster, "shipping", {partition: ORDERS - 40 * partition for partition in range(6)})
     lanes = page.get_by_role("list", name="Members and their partitions").get_by_role("listitem")
     with member(cluster, "shipping", "anna", "consumer") as anna:
@@ -355,7 +355,7 @@ def test_a_topic_is_made_written_followed_changed_and_deleted(page: Page, cluste
     expect(rows(page, "Topics").locator("td:first-child")).to_have_text(["ledger", "odd", "orders"])
 
 
-def test_what_clients_have_named_stays_text(page: Page, cluster: Cluster) -> None:
+def test_names_from_clients_stay_text(page: Page, cluster: Cluster) -> None:
     producer = Producer({"bootstrap.servers": cluster.address})
     producer.produce("odd", HOSTILE, b"\xff\x00", headers={HOSTILE: HOSTILE}, timestamp=2**62)
     assert producer.flush(DEADLINE) == 0
@@ -410,7 +410,7 @@ def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[
     authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512", "authorizer.class.name": authorizer, "super.users": "User:root;User:ANONYMOUS"})
     for user in ("root", "alice"):
-        node.martlet("users", "set", user, password="secret\n")
+        node.martlet("users", "set", user, stdin="secret\n")
     root = Api(node, user="root", password="secret")
     for topic in ("news", "salaries", "hidden"):
         root.post("create-topic", topic=topic)

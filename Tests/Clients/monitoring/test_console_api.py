@@ -83,7 +83,7 @@ def test_the_token_guards_the_console_and_its_change_ends_sessions(new_node: New
         assert stream.read().endswith(b"event: problem\ndata: 401 log in first\n\n")
 
 
-def test_bad_requests_are_told_their_cause(new_node: NewNode) -> None:
+def test_bad_requests_return_their_cause(new_node: NewNode) -> None:
     node = new_node({"admin.token": TOKEN, "console.listener": "plaintext"})
     api = Api(node, token=TOKEN)
     api.post("create-topic", topic="t")
@@ -127,11 +127,11 @@ def test_open_pages_leave_room_for_probes_and_give_their_place_back(new_node: Ne
     until("a page can be opened again", lambda: api.stream("topics").status == 200)
 
 
-def test_over_tls_a_viewer_has_the_rights_of_their_login_alone(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+def test_over_tls_a_viewer_has_only_their_own_permissions(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     config = {**RIGHTS, "sasl.enabled.mechanisms": "SCRAM-SHA-512", "admin.token": TOKEN}
     node = new_cluster(3, config, Certificates(tmp_path / "certs")).nodes[0]
     for user in ("root", "alice"):
-        node.martlet("users", "set", user, password="secret\n")
+        node.martlet("users", "set", user, stdin="secret\n")
     Api(node).call("topics", headers={"Authorization": f"Bearer {TOKEN}"}, status=401)
     for partial in ({"token": TOKEN}, {"user": "root", "password": "secret"}, {"token": TOKEN, "user": "root", "password": "wrong"}):
         Api(node).call("login", partial, status=401)

@@ -26,7 +26,7 @@ def until(expected: list[tuple[str, int | None]], *arguments: str) -> dict:
 
 
 @pytest.mark.timeout(180)
-def test_nodes_that_are_down_or_tell_wrong_addresses_are_named(new_cluster):
+def test_nodes_that_are_down_or_advertise_wrong_addresses_are_named(new_cluster):
     cluster = new_cluster()
     first, second, third = cluster.nodes
     assert [n["address"] for n in until([], cluster.address)["nodes"]] == [n.address for n in cluster.nodes]
@@ -91,7 +91,7 @@ def test_a_node_says_at_its_start_that_clients_cannot_reach_it(new_cluster, tmp_
 
 
 @pytest.mark.timeout(120)
-def test_what_keeps_tls_from_working_is_named(new_node, tmp_path):
+def test_the_cause_of_a_tls_failure_is_named(new_node, tmp_path):
     made, others = Certificates(tmp_path / "certificates"), Certificates(tmp_path / "others")
     node: Node = new_node(certificates=made)
     secure, mutual = f"SSL://localhost:{node.tls_port}", f"SSL://localhost:{node.mutual_port}"
@@ -131,7 +131,7 @@ def test_nobody_there_is_said_plainly():
 
 def test_a_wrong_or_missing_password_is_not_blamed_on_the_node(new_node, tmp_path: Path) -> None:
     node: Node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512"})
-    node.martlet("users", "set", "alice", password="right\n")
+    node.martlet("users", "set", "alice", stdin="right\n")
     for name in ("right", "wrong"):
         (tmp_path / name).write_text(name)
     address, right = f"127.0.0.1:{node.login_port}", ["--user", "alice", "--password-file", str(tmp_path / "right")]

@@ -147,7 +147,7 @@ def test_two_nodes_are_too_few_voters(new_cluster: Callable[..., Cluster]) -> No
 
 
 @pytest.mark.timeout(200)
-def test_addresses_that_all_lead_to_one_node_are_not_well(new_cluster: Callable[..., Cluster]) -> None:
+def test_addresses_that_all_lead_to_one_node_are_unhealthy(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(start=False)
     for node in cluster.nodes[1:]:
         node.arguments += ["--advertised", cluster.nodes[0].address]

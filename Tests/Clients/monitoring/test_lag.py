@@ -64,7 +64,7 @@ def test_assigned_partitions_without_a_commit_count_as_an_estimate(martlet: Node
 
         member = group.member()
         member.wait("ready")
-        member.tell("join")
+        member.send_command("join")
         group.wait_shared([member])
         api = Api(martlet)
         described, page = groups(martlet, "describe", name), api.get("group", name=name)
@@ -88,7 +88,7 @@ def test_assigned_partitions_without_a_commit_count_as_an_estimate(martlet: Node
         assert [line[5] for line in lines if line[0] == group.topic] == ["6", "~200", "~300", "0"]
         assert "  total lag: 506\n  oldest unread record: 3h" in text and "~ marks an estimate" in text
 
-        member.tell("go")
+        member.send_command("go")
         until("every partition has a commit", lambda: min(group.committed().values()) >= 0)
         assert "lagIsEstimate" not in groups(martlet, "describe", name)
         assert by_partition(Metrics(martlet), "martlet_group_lag_estimated", name) == {}

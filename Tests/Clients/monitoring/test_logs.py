@@ -30,7 +30,7 @@ def number_of(node: Node) -> int:
 
 
 @pytest.mark.measures
-def test_rebalances_and_elections_are_told_once_with_cause_and_duration(new_cluster):
+def test_rebalances_and_elections_are_logged_once_with_cause_and_duration(new_cluster):
     cluster, topic, group = new_cluster(3, {"log-format": "json"}), fresh("t-log"), fresh("g-log")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 3, replicas=3) == 0

@@ -65,7 +65,7 @@ def by_itself(node: Node, library: str) -> None:
     """Whose application commits nothing: the library does, and at the latest when it closes."""
     with Group(node, library, partitions=3, commit="auto") as group:
         a = group.member()
-        a.tell("join")
+        a.send_command("join")
         group.wait_shared([a])
         flow = Trickle(node, group.topic, group.partitions)
         time.sleep(1)
@@ -82,7 +82,7 @@ def by_expression(node: Node, library: str) -> None:
     with Group(node, library, partitions=2) as group, Wire(node.host, node.port) as wire:
         assert wire.create_topic(f"{prefix}.a", 1) == wire.create_topic(f"not-{prefix}.b", 1) == 0
         a = group.member(topic=None, pattern=f"{prefix}\\..*", refresh_ms=500)
-        a.tell("join")
+        a.send_command("join")
         group.wait_for("the first topic", lambda: a.owned() == {f"{prefix}.a/0"})
         assert wire.create_topic(f"{prefix}.c", 2) == 0
         group.wait_for("the new topic", lambda: a.owned() == {f"{prefix}.a/0", f"{prefix}.c/0", f"{prefix}.c/1"})
@@ -106,7 +106,7 @@ def by_turns(node: Node, library: str) -> None:
                 if newcomer is not members[number]:
                     members[number].leave()
                     members[number] = newcomer
-                newcomer.tell("join")
+                newcomer.send_command("join")
                 group.wait_shared(members if strategies else members[: number + 1], timeout=40)
         ends = flow.stop()
         group.wait_for("all consumed", lambda: group.all_consumed(ends))
@@ -133,7 +133,7 @@ def test_members_are_seen_and_removed(martlet, kind: type[JavaGroups]):
     with Group(martlet, kind.name, partitions=3, assignor="sticky", session_ms=20_000) as group:
         a, b = group.member(instance="first", client_id="app"), group.member(instance="second", alone=True)
         for number, m in enumerate((a, b)):
-            m.tell("join")
+            m.send_command("join")
             group.wait_shared([a, b][: number + 1])
         seen = admin.call("describe-group", group=group.name)
         assert seen["assignor"] == "sticky" and seen["coordinator"] == 1
@@ -147,7 +147,7 @@ def test_members_are_seen_and_removed(martlet, kind: type[JavaGroups]):
         assert admin.describe(group.name) == ("empty", 0)
 
 
-def test_what_came_with_later_releases_is_served(martlet):
+def test_apis_of_later_releases_are_served(martlet):
     client, topic, group = Java(martlet.address), fresh("later"), fresh("g")
     client.create_topic(topic, 2)
     offsets(client.produce(topic, 0, [Record(b"x", timestamp=BASE + i % 2) for i in range(3)], idempotent=True))
@@ -163,13 +163,13 @@ def test_what_came_with_later_releases_is_served(martlet):
     assert topic not in client.topics()
 
 
-def test_partitions_are_moved_and_led_as_told(new_cluster):
+def test_partitions_are_moved_and_led_as_requested(new_cluster):
     cluster: Cluster = new_cluster()
     for kind in (Java, Java26):
         client, topic = kind(cluster.address), fresh("moved")
         client.call("create-topic", topic=topic, count=1, replicas=1)
         offsets(client.produce(topic, 0, [Record(b"x" * 1000)] * 10))
-        cluster.wait_whole()
+        cluster.wait_healthy()
         home = cluster.nodes.index(cluster.leader(topic, 0)) + 1
         others = [n for n in (1, 2, 3) if n != home]
         client.call("reassign", topic=topic, partitions=[0], replicas=others)

@@ -53,7 +53,7 @@ def test_the_coordinator_is_found_after_the_entry_node_has_died(tmp_path: pathli
         for node in cluster.nodes:
             node.kill()
             node.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
             until("the balancer uses the node", lambda node=node: balancer.uses(node))
         assert read_offset(admin) == 7
         admin.poll(0)

@@ -36,7 +36,7 @@ def test_zstd_is_refused_where_the_version_does_not_know_it(martlet):
 
 
 @each(among=[Sarama, KafkaGo, *OLD])
-def test_zstd_is_not_given_to_those_who_cannot_read_it(martlet, kind):
+def test_zstd_is_not_sent_to_clients_that_cannot_read_it(martlet, kind):
     """KIP-110: Fetch below v10 gets UNSUPPORTED_COMPRESSION_TYPE where the topic is kept in zstd, and message sets never hold it; and goes on past it."""
     topic, client, judge = fresh("zstd-read"), kind(martlet.address), Confluent(martlet.address)
     judge.create_topic(topic, 1)
@@ -81,7 +81,7 @@ def test_an_old_fetch_never_sees_the_new_format(martlet, version, codec):
 
 
 @each(among=OLD)
-def test_what_an_old_producer_sent_is_kept_in_the_current_format(martlet, kind):
+def test_records_of_an_old_producer_are_stored_in_the_current_format(martlet, kind):
     """One format in the log: message sets become batches on the way in, with the codec they came in."""
     topic, client = fresh("up"), kind(martlet.address)
     Confluent(martlet.address).create_topic(topic, 1)

@@ -33,7 +33,7 @@ def caught_up(told: dict) -> dict | None:
     return told if set(ends(partition).values()) == {partition["high_watermark"]} else None
 
 
-def test_every_node_tells_how_the_quorum_stands(new_cluster):
+def test_every_node_describes_the_quorum(new_cluster):
     cluster: Cluster = new_cluster()
     for node in cluster.nodes:
         # A new cluster still appends to its metadata log.

@@ -103,7 +103,7 @@ def test_a_topic_may_recompress(martlet, kind):
     expect_equal(sent * len(client.codecs), read, client.features, client.features)
 
 
-def test_lz4_frames_with_linked_blocks_are_packed_anew(martlet):
+def test_lz4_frames_with_linked_blocks_are_recompressed(martlet):
     """So programs write them that call the lz4 library with its defaults. Kafka's Java client reads none of them."""
     topic, client = fresh("linked"), Confluent(martlet.address)
     client.create_topic(topic, 1)

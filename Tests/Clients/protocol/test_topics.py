@@ -131,7 +131,7 @@ def test_producing_to_an_unknown_topic_makes_it(martlet, kind):
     assert client.consume(name, 0, 0, 1)[0].value == b"first"
 
 
-def test_where_topics_are_not_made_by_themselves_the_producer_is_told(new_node):
+def test_without_auto_creation_the_producer_gets_an_error(new_node):
     node = new_node({"auto.create.topics.enable": False})
     name = fresh("forbidden")
     answer = Confluent(node.address).produce(name, None, [Record(b"x")], timeout=3)[0]
@@ -160,7 +160,7 @@ def test_an_unknown_topic_or_partition_is_answered_with_3(martlet):
         assert wire.produce(known, 0, batches.batch([b"x"])) == (0, 0)
 
 
-def test_a_consumer_of_an_unknown_topic_is_told_and_does_not_make_it(martlet):
+def test_a_consumer_of_an_unknown_topic_gets_an_error_and_does_not_create_it(martlet):
     name = fresh("unknown")
     consumer = Confluent(martlet.address).consumer()
     try:

@@ -61,4 +61,4 @@ def test_administrators_go_on_without_a_dead_node(new_cluster):
     doctor = subprocess.run([binary(), "doctor", "--bootstrap", alive[0]], capture_output=True, text=True, timeout=60)
     assert "node 2 is down" in doctor.stdout, doctor.stdout + doctor.stderr
     victim.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()

@@ -37,12 +37,12 @@ def test_every_node_dies_in_turn_and_clients_go_on(new_cluster):
             assert not lost, f"commits lost or gone back (acknowledged, there): {lost}"
             seen = there
             victim.start()
-            cluster.wait_whole()
+            cluster.wait_healthy()
         assert [member.generation() for member in members] == generations, "somebody rebalanced"
     finish(cluster, loads)
 
 
-def test_a_node_that_stands_still_is_replaced_and_tells_nothing_old(new_cluster):
+def test_a_stalled_node_is_replaced_and_returns_nothing_stale(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad, JavaLoad])
     for _ in range(2):
@@ -51,7 +51,7 @@ def test_a_node_that_stands_still_is_replaced_and_tells_nothing_old(new_cluster)
         time.sleep(1.5)
         wait_for_progress(loads)
         cluster.resume(frozen)
-        cluster.wait_whole()
+        cluster.wait_healthy()
     finish(cluster, loads)
 
 
@@ -63,7 +63,7 @@ def test_a_graceful_stop_is_not_noticed(new_cluster):
         assert node.stop() == 0
         wait_for_progress(loads)
         node.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
     finish(cluster, loads)
 
 
@@ -72,7 +72,7 @@ def test_a_node_joins_another_leaves_and_clients_go_on(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad])
     cluster.add()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     first = cluster.nodes[0]
     command = [binary(), "cluster", "remove-node", "1", "--bootstrap", cluster.nodes[1].address]
     done = subprocess.run(command, capture_output=True, text=True, timeout=400)
@@ -84,7 +84,7 @@ def test_a_node_joins_another_leaves_and_clients_go_on(new_cluster):
     assert first.stop() == 0
     cluster.nodes.remove(first)
     wait_for_progress(loads)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     finish(cluster, loads)
     # What is left stands on its own, and survives another loss.
     cluster.nodes[0].kill()
@@ -92,14 +92,14 @@ def test_a_node_joins_another_leaves_and_clients_go_on(new_cluster):
         verify(cluster, load, {})
 
 
-def test_a_node_that_lost_its_disk_is_made_anew(new_cluster):
+def test_a_node_that_lost_its_disk_is_rebuilt(new_cluster):
     cluster = new_cluster()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad])
     victim, other = cluster.nodes[0], cluster.nodes[1]
     victim.kill()
     shutil.rmtree(victim.directory / "data")
     victim.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     end = time.monotonic() + DEADLINE
     while True:
         command = [binary(), "cluster", "status", "--bootstrap", victim.address]
@@ -112,7 +112,7 @@ def test_a_node_that_lost_its_disk_is_made_anew(new_cluster):
     other.kill()
     wait_for_progress(loads)
     other.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     finish(cluster, loads)
 
 
@@ -139,7 +139,7 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
         end()
         wait_for_progress(loads)
         node.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
 
     for number, node in enumerate(cluster.nodes, 1):
         certificates.make("renew", f"node-{number}")
@@ -186,7 +186,7 @@ def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
                 assert time.monotonic() < end, f"no node says: {cause}"
                 time.sleep(0.1)
         assert not any(node.answers(1) for node in strangers.values())
-        cluster.wait_whole()
+        cluster.wait_healthy()
     finally:
         for node in strangers.values():
             node.kill()

@@ -9,7 +9,7 @@ import time
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.disk import SIZE_MB, produce, read_all
 from harness.durability import create_topic, finish, start_loads, wait_for_progress
 from harness.load import ConfluentLoad, KafkaPythonLoad
@@ -24,17 +24,17 @@ def leads_what_it_should(cluster: Cluster, topics: list[str]) -> bool:
     return all(p["leader"] == p["replicas"][0] for topic in topics for p in cluster.partitions(topic))
 
 
-def test_what_a_dead_node_had_moves_to_the_others(new_cluster):
+def test_the_replicas_of_a_dead_node_move_to_the_others(new_cluster):
     """And a node that comes back gets its leaderships back."""
     cluster = new_cluster()
     cluster.add()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     loads = start_loads(cluster, [ConfluentLoad, KafkaPythonLoad], partitions=4)
     back, dead = cluster.nodes[1], cluster.nodes[0]
     back.kill()
     wait_for_progress(loads)
     back.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     end = time.monotonic() + DEADLINE
     while not leads_what_it_should(cluster, [load.topic for load in loads]):
         assert time.monotonic() < end, "leaderships do not come back"
@@ -47,7 +47,7 @@ def test_what_a_dead_node_had_moves_to_the_others(new_cluster):
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout) == {"node": 1, "state": "removed"}
     cluster.nodes.remove(dead)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     for load in loads:
         assert all(1 not in p["replicas"] and len(p["replicas"]) == 3 for p in cluster.partitions(load.topic))
     wait_for_progress(loads)
@@ -77,7 +77,7 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
         node.kill()
         shutil.copytree(node.directory / "data", tmp_path / node.directory.name)
         node.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
     wait_for_progress(loads)
     time.sleep(1)
 
@@ -100,7 +100,7 @@ def test_a_copied_or_foreign_disk_is_refused(new_cluster, tmp_path: pathlib.Path
     # An empty one is a new voter's.
     shutil.rmtree(third.directory / "data")
     third.start()
-    cluster.wait_whole(60)
+    cluster.wait_healthy(60)
     finish(cluster, loads)
 
 
@@ -124,11 +124,11 @@ def test_a_full_disk_of_one_node_stops_no_writes(new_cluster, small_disk):
     admin = AdminClient({"bootstrap.servers": cluster.address})
     admin.delete_topics(["full"])["full"].result(DEADLINE)
     wait_for_progress(loads)
-    cluster.wait_whole(60)
+    cluster.wait_healthy(60)
     finish(cluster, loads)
 
 
-def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
+def test_a_cluster_is_healthy_only_when_every_replica_is_complete(new_cluster):
     """Who replaces disks waits for `martlet cluster status` before the next one: from then on any node can go."""
     cluster = new_cluster()
     create_topic(cluster, "large", 1)
@@ -141,7 +141,7 @@ def test_a_cluster_is_well_only_when_every_replica_is_complete(new_cluster):
     third.start()
     end = time.monotonic() + DEADLINE
     # Whoever is asked: those that lead the partition, and those that only heard of it.
-    while not all(is_well(node) for node in (third, second, first)):
+    while not all(reports_healthy(node) for node in (third, second, first)):
         assert time.monotonic() < end, "the node is not made whole again"
     second.kill()
     assert len(read_all(cluster, "large", count - 1)) == count

@@ -45,5 +45,5 @@ def test_a_leader_is_cut_off_and_clients_go_on(new_cluster, links):
         wait_for_progress(loads)
         assert (cluster.leader("ConfluentLoad", 0, cluster.nodes[c - 1]) is not leader) == moves, name
         links.heal()
-        cluster.wait_whole()
+        cluster.wait_healthy()
     finish(cluster, loads)

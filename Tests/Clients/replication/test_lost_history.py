@@ -10,7 +10,7 @@ import pytest
 from adapters.confluent import Confluent
 from adapters.java import Java
 from harness.batches import batch
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.node import Node
 from harness.records import Record
 from harness.waiting import until
@@ -85,7 +85,7 @@ def refuses_to_run(node: Node, reason: str) -> None:
 
 
 def until_healthy(cluster: Cluster) -> None:
-    until("the cluster is healthy", lambda: all(is_well(node) for node in cluster.nodes), timeout=60, pause=0.5)
+    until("the cluster is healthy", lambda: all(reports_healthy(node) for node in cluster.nodes), timeout=60, pause=0.5)
 
 
 def recover(cluster: Cluster, node: Node) -> None:
@@ -143,7 +143,7 @@ def test_a_node_that_lost_a_record_waits_for_the_node_that_has_it(new_cluster: N
     damaged.launch()
     assert damaged.says("which may have the only copy")
     time.sleep(2)
-    assert not is_well(lagging)
+    assert not reports_healthy(lagging)
 
     complete.start()
     until_healthy(cluster)

@@ -14,7 +14,7 @@ from adapters.kafkapython import KafkaPython
 from adapters.kcat import Kcat
 from harness.admin import read
 from harness.batches import batch
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.durability import create_topic
 from harness.majority import COUNT, PARTITIONS, command, expect, fill, lose_disk, recover_from
 from harness.node import Node
@@ -117,18 +117,18 @@ def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_clust
     fill(cluster.address, "t", first=COUNT)
     read_on(consumer)
     others[1].start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     for client in (Confluent(cluster.address), KafkaPython(survivor.address), Kcat(cluster.address)):
         expect(client, "t", 2 * COUNT)
     consumer.close()
 
 
 @pytest.mark.timeout(240)
-def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluster):
+def test_a_partition_whose_only_disk_is_lost_restarts_empty_on_request(new_cluster):
     cluster = new_cluster()
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("single", PARTITIONS, replicas=1) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     fill(cluster.address, "single")
     lost = next(p["index"] for p in cluster.partitions("single") if p["leader"] == 2)
     producer = Producer({"bootstrap.servers": cluster.address, "log_level": 0, "reconnect.backoff.max.ms": 500})
@@ -145,7 +145,7 @@ def test_a_partition_whose_only_disk_is_lost_begins_anew_when_told_to(new_cluste
     assert victim.says(f"no leader can be elected for single-{lost}", 30) and victim.says("martlet cluster recover --execute")
     assert f"single-{lost}" in command(first, "recover", status=1)
     assert f"single-{lost}: recovered" in command(first, "recover", "--execute")
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert "everything has a leader" in command(first, "recover")
 
     # A client that knew the partition before goes on with it, though it is empty now; the others have everything.
@@ -186,7 +186,7 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on_with_the_third(new_clust
     fill(cluster.address, "t", first=COUNT)
     # The new replicas are worth as much as the old one.
     end = time.monotonic() + 60
-    while not is_well(survivor):
+    while not reports_healthy(survivor):
         assert time.monotonic() < end, "the nodes are not made whole again"
         time.sleep(0.2)
     time.sleep(3)
@@ -204,7 +204,7 @@ def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
     assert first.stop() == 0
     shutil.copytree(data, copy)
     first.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     fill(cluster.address, "t", first=COUNT)
 
     for node in cluster.nodes:
@@ -228,7 +228,7 @@ def test_a_producer_that_outlives_a_restore_shares_its_id_with_no_new_one(new_cl
     assert first.stop() == 0
     shutil.copytree(data, copy)
     first.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
 
     def send(producer: Producer, partition: int, value: bytes) -> int:
         delivered = []

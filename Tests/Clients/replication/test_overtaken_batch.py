@@ -70,7 +70,7 @@ def test_the_retry_of_an_overtaken_batch_is_acknowledged(new_cluster: Callable[.
     with producer(library, cluster.address) as send:
         # This connects the client to every node, so that it need not request metadata from the paused one.
         assert [send(partition, 0).result(DEADLINE) for partition in range(PARTITIONS)] == [0] * PARTITIONS
-        cluster.wait_whole()
+        cluster.wait_healthy()
         leader = cluster.leader(TOPIC, 0)
         followers, before = [node for node in cluster.nodes if node is not leader], last_entry(leader)
 

@@ -73,7 +73,7 @@ def in_racks(cluster: Cluster) -> Cluster:
     cluster.start()
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic(TOPIC, 1, replicas=3) == 0
-    cluster.wait_whole()
+    cluster.wait_healthy()
     return cluster
 
 
@@ -131,7 +131,7 @@ def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster):
         victim.kill()
         time.sleep(0.5)
         victim.start()
-        cluster.wait_whole()
+        cluster.wait_healthy()
     writer.join()
     for reader in readers:
         reader.read(count)

@@ -48,12 +48,12 @@ def guarded(node: Node) -> str:
 
 
 @pytest.mark.parametrize("speak", CLIENTS, ids=[x.__name__ for x in CLIENTS])
-def test_every_client_works_with_the_rights_that_it_needs(node, speak):
+def test_every_client_works_with_the_acls_that_it_needs(node, speak):
     value = f"by {speak.__name__}".encode()
     assert speak(f"127.0.0.1:{node.login_port}", guarded(node), value, ALICE) == value
 
 
-def test_who_lacks_a_right_is_told_so(node):
+def test_a_client_without_an_acl_gets_an_authorization_error(node):
     topic, bootstrap = guarded(node), f"127.0.0.1:{node.login_port}"
     told: list[KafkaError] = []
     producer = Producer({"bootstrap.servers": bootstrap, **MALLORY.librdkafka})

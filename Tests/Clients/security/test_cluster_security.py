@@ -77,10 +77,10 @@ class SecuredCluster:
         made.make("node", name, node.host)
         return node
 
-    def martlet(self, *words: str, at: int = 1, user: Login = ADMIN, password: str = "", status: int | None = 0) -> str:
+    def martlet(self, *words: str, at: int = 1, user: Login = ADMIN, stdin: str = "", status: int | None = 0) -> str:
         node = self.nodes[at - 1]
         environment = {"MARTLET_TLS_CA": self.certificates.ca, "MARTLET_USER": user.user, "MARTLET_PASSWORD": user.password}
-        return node.martlet(*words, bootstrap=f"SASL_SSL://{node.address}", password=password, status=status, **environment)
+        return node.martlet(*words, bootstrap=f"SASL_SSL://{node.address}", stdin=stdin, status=status, **environment)
 
     def problems(self) -> list[tuple[str, int | None]]:
         status, _ = json.JSONDecoder().raw_decode(self.martlet("cluster", "status", "--output", "json", status=None))
@@ -122,7 +122,7 @@ def secured(request, tmp_path) -> Iterator[SecuredCluster]:
             node.launch()
         for node in cluster.nodes:
             node.wait_ready()
-        cluster.martlet("users", "set", "alice", password=f"{ALICE.password}\n")
+        cluster.martlet("users", "set", "alice", stdin=f"{ALICE.password}\n")
         cluster.martlet("acls", "add", "alice", "--producer", "--consumer", "--topic", "orders", "--group", "*")
         cluster.martlet("acls", "add", "alice", "--allow", "all", "--topic", "orders", "--prefixed")
         assert cluster.nodes[2].says("the cluster enforces ACLs")

@@ -26,7 +26,7 @@ CONFIG = {"sasl.enabled.mechanisms": ",".join(MECHANISMS), "listener.name.login.
 def users(node: Node, *words: str, password: str = "", status: int = 0, **environment: str) -> str:
     """What a `martlet users` says."""
     door = f"127.0.0.1:{node.login_port}" if environment else node.address
-    return node.martlet("users", *words, bootstrap=door, password=password, status=status, **environment)
+    return node.martlet("users", *words, bootstrap=door, stdin=password, status=status, **environment)
 
 
 @pytest.fixture(scope="module")
@@ -84,7 +84,7 @@ def test_users_are_made_changed_and_deleted(node):
     assert "by java" not in node.log.read_text() and "wonder,land" not in node.log.read_text()
 
 
-def test_clients_log_in_anew_and_lose_nothing(new_node):
+def test_clients_reauthenticate_and_lose_nothing(new_node):
     """A login holds for a second and a half: each client renews it several times, on the same connections."""
     node = new_node({**CONFIG, "listener.name.login.connections.max.reauth.ms": 1500})
     users(node, "set", "alice", password="secret\n")

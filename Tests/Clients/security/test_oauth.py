@@ -123,7 +123,7 @@ def test_every_client_logs_in(node, provider, speak, tmp_path):
     assert speak(f"127.0.0.1:{node.login_port}", topic, value, provider.token("alice"), tmp_path) == value
 
 
-def test_what_the_provider_does_not_vouch_for_is_refused(node, provider, tmp_path):
+def test_invalid_tokens_are_rejected(node, provider, tmp_path):
     """Each client is told, and the log has the cause."""
     address = f"127.0.0.1:{node.login_port}"
     wrong = {
@@ -150,7 +150,7 @@ def test_what_the_provider_does_not_vouch_for_is_refused(node, provider, tmp_pat
     until("the client reports the failure", lambda: admin.poll(0.1) >= 0 and any(e.code() == KafkaError._AUTHENTICATION for e in errors))
 
 
-def test_a_user_has_his_own_rights(node, provider):
+def test_each_user_has_their_own_permissions(node, provider):
     address = f"127.0.0.1:{node.login_port}"
     Confluent(node.address).create_topic("hers", 1)
     for user, sees in (("alice", True), ("bob", False)):
@@ -160,7 +160,7 @@ def test_a_user_has_his_own_rights(node, provider):
 
 def test_keys_change_and_the_provider_may_be_away(new_node):
     provider = Provider()
-    provider.is_well = False
+    provider.reports_healthy = False
     node = new_node(settings(provider.address, **{"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": 200}))
     let_alice_in(node)
 
@@ -179,7 +179,7 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
     try:
         assert not logs_in(provider.token("alice"))
         assert node.says("returned status 503"), node.log_tail()
-        provider.is_well = True
+        provider.reports_healthy = True
         wait_for_login()
         old = provider.token("alice")
         provider.key = provider.new_key("second")
@@ -187,7 +187,7 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
         # The first token by the new key has the keys asked for anew, though they are read only once an hour.
         wait_for_login()
         assert not logs_in(old)
-        provider.is_well = False
+        provider.reports_healthy = False
         assert logs_in(provider.token("alice"))
     finally:
         provider.stop()
@@ -211,7 +211,7 @@ def test_the_request_for_keys_carries_the_current_bearer_token(new_node, tmp_pat
         provider.stop()
 
 
-def test_clients_log_in_anew_before_their_token_ends(new_node, tmp_path):
+def test_clients_reauthenticate_before_their_token_expires(new_node, tmp_path):
     """Keys from a file; tokens that last for four seconds, through twelve."""
     provider = Provider()
     keys = tmp_path / "keys.json"

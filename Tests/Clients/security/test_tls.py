@@ -77,7 +77,7 @@ def test_every_client_produces_and_consumes(node, certificates, speak, client):
     assert [x for x in lines(node) if "it aborted the handshake" not in x] == []
 
 
-def test_clients_are_told_the_addresses_of_the_listener_they_came_by(node, certificates):
+def test_clients_get_the_addresses_of_the_listener_that_they_used(node, certificates):
     def told(port: int, context: ssl.SSLContext | None) -> list[int]:
         with Wire("127.0.0.1", port, security=context) as wire:
             return [port for _, _, port, *_ in wire.metadata([])["brokers"]]

@@ -29,10 +29,10 @@ def by_token(kind: type[JavaClient], bootstrap: str, token: dict[str, str], mech
 
 
 @pytest.mark.parametrize("kind", [Java, Java26], ids=["java", "java-2.6"])
-def test_a_token_stands_for_its_owner_until_it_ends(new_cluster, kind):
+def test_a_token_acts_as_its_owner_until_it_expires(new_cluster, kind):
     cluster: Cluster = new_cluster(3, CONFIG)
     first, second, third = cluster.nodes
-    first.martlet("users", "set", ALICE.user, password=f"{ALICE.password}\n")
+    first.martlet("users", "set", ALICE.user, stdin=f"{ALICE.password}\n")
     topic = fresh("alices")
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic(topic, 1, replicas=3) == 0
@@ -58,7 +58,7 @@ def test_a_token_stands_for_its_owner_until_it_ends(new_cluster, kind):
 
 def test_without_a_secret_there_are_no_tokens(new_node):
     node = new_node({name: value for name, value in CONFIG.items() if not name.startswith("delegation.")})
-    node.martlet("users", "set", ALICE.user, password=f"{ALICE.password}\n")
+    node.martlet("users", "set", ALICE.user, stdin=f"{ALICE.password}\n")
     alice = Java(f"127.0.0.1:{node.login_port}")
     alice.settings = ALICE.java
     with pytest.raises(ClientError, match="Delegation"):

@@ -12,7 +12,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from adapters import ClientError, Confluent, Java
 from harness.admin import Metrics
 from harness.archive import ARCHIVED, QUICK, archiving_node, wait_until_archived
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.waiting import until
@@ -87,7 +87,7 @@ def test_a_leader_whose_intact_batches_differ_from_the_majority_is_repaired(new_
             file.write(crc32c.crc32c(checked).to_bytes(4, "big") + checked)
     assert leader.says("has other records at offset")
     until("the segments are repaired", lambda: is_repaired(leader), pause=0.2)
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert values(Java(cluster.address)) == values(Confluent(cluster.address)) == VALUES
 
 
@@ -104,7 +104,7 @@ def test_the_scrubber_repairs_a_follower_and_a_node_starts_without_its_partition
     shutil.rmtree(segments(second)[0].parent)
     second.start()
     assert second.says("replaced the manifest", 60)
-    until("the replica is rebuilt", lambda: is_repaired(second) and is_well(second), pause=0.2)
+    until("the replica is rebuilt", lambda: is_repaired(second) and reports_healthy(second), pause=0.2)
     stored = b"".join(file.read_bytes() for file in segments(second))
     assert stored.count(b"x" * 1000) == len(VALUES)
 
@@ -118,7 +118,7 @@ def test_a_single_node_repairs_from_tiered_storage(new_node: Callable[..., Node]
     segments(node)[2].unlink()
     node.start()
     assert values(Confluent(node.address)) == VALUES
-    until("the segments are repaired", lambda: is_repaired(node) and is_well(node), pause=0.2)
+    until("the segments are repaired", lambda: is_repaired(node) and reports_healthy(node), pause=0.2)
 
 
 def test_a_damaged_copy_of_archived_records_is_downloaded_again(new_node: Callable[..., Node], store: FaultyStore) -> None:

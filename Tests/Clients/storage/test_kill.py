@@ -49,7 +49,7 @@ GROUPS = {
 
 
 @pytest.mark.parametrize("group", GROUPS)
-def test_what_was_acknowledged_survives_sigkill(new_node, group):
+def test_acknowledged_records_survive_sigkill(new_node, group):
     seed = int(os.environ.get("MARTLET_SEED") or time.time_ns() % 1_000_000)
     print(f"again with MARTLET_SEED={seed}")
     chance = random.Random(seed)

@@ -79,11 +79,11 @@ def undone_by_restore(cluster: Cluster) -> Iterator[None]:
     """Backs up node 1 before the block, and restores the cluster from that backup after it."""
     first = cluster.nodes[0]
     data, copy = first.directory / "data", first.directory / "copy"
-    cluster.wait_whole()
+    cluster.wait_healthy()
     assert first.stop() == 0
     shutil.copytree(data, copy)
     first.start()
-    cluster.wait_whole()
+    cluster.wait_healthy()
     yield
     for node in cluster.nodes:
         lose_disk(node)
@@ -185,7 +185,7 @@ def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster
     cluster = new_cluster()
     survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
     names = new_names_on(cluster, [3, 4, 5])
-    cluster.wait_whole()
+    cluster.wait_healthy()
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()]
         for client in clients:
@@ -213,7 +213,7 @@ def test_a_recovery_of_partitions_commits_neither_aborted_nor_incomplete_transac
     cluster = new_cluster()
     survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
     topics = [new_names_on(cluster, [3, 4, 5]) for _ in range(2)]
-    cluster.wait_whole()
+    cluster.wait_healthy()
     with contextlib.ExitStack() as stack:
         aborting, interrupted = ([stack.enter_context(running(kind(cluster, name))) for kind, name in names.items()] for names in topics)
         for client in aborting + interrupted:

@@ -40,7 +40,7 @@ def test_each_record_comes_through_once_while_every_node_dies_in_turn(new_cluste
                 time.sleep(0.1)
             if victim:
                 victim.start()
-                cluster.wait_whole()
+                cluster.wait_healthy()
         for each in all_of_them:
             each.finish()
     finally:
@@ -63,7 +63,7 @@ def opened(martlet):
     return topic, name, producer
 
 
-def test_what_holds_back_readers_is_found_and_ended(martlet, opened):
+def test_a_transaction_that_blocks_consumers_is_found_and_aborted(martlet, opened):
     topic, name, producer = opened
     line = next(t for t in parsed(martlet, "transactions", "list", "--open", "--output", "json") if t["id"] == name)
     assert line["state"] == "Ongoing" and line["partitions"] == [f"{topic}-0"] and line["openForMs"] >= 0
@@ -76,7 +76,7 @@ def test_what_holds_back_readers_is_found_and_ended(martlet, opened):
     assert "it has not been used recently" in run(martlet, "transactions", "describe", fresh("none"), ok=False)
 
 
-def test_a_group_is_told_what_it_waits_for(martlet, opened):
+def test_a_group_shows_the_transaction_that_it_waits_for(martlet, opened):
     topic, name, _ = opened
     group = fresh("g")
     reader = Consumer({"bootstrap.servers": martlet.address, "group.id": group})

@@ -27,7 +27,7 @@ class Transformer(abc.ABC):
         self.leaving = threading.Event()
         self.began: float | None = None
 
-    def tell(self, event: str, **facts) -> None:
+    def emit(self, event: str, **facts) -> None:
         sys.stdout.write(json.dumps({"e": event, "t": time.time(), **facts}) + "\n")
         sys.stdout.flush()
 
@@ -57,10 +57,10 @@ class Transformer(abc.ABC):
                         self.began = time.monotonic()
                         self.put([b">" + value for _, _, value in taken], {partition: offset + 1 for partition, offset, _ in taken})
                         self.began = None
-                        self.tell("done", count=len(taken))
+                        self.emit("done", count=len(taken))
             except self.errors as e:
                 self.began = None
-                self.tell("again", what=f"{type(e).__name__}: {e}"[:300])
+                self.emit("again", what=f"{type(e).__name__}: {e}"[:300])
                 time.sleep(0.1)
             finally:
                 self.close()
@@ -70,7 +70,7 @@ class Transformer(abc.ABC):
             time.sleep(1)
             began = self.began
             if began and time.monotonic() - began > self.patience:
-                self.tell("again", what=f"a transaction takes more than {self.patience} s: the program starts again")
+                self.emit("again", what=f"a transaction takes more than {self.patience} s: the program starts again")
                 os.execv(sys.executable, sys.orig_argv)
 
     @classmethod
@@ -83,6 +83,6 @@ class Transformer(abc.ABC):
 
         threading.Thread(target=listen, daemon=True).start()
         threading.Thread(target=transformer.watch, daemon=True).start()
-        transformer.tell("ready")
+        transformer.emit("ready")
         transformer.run()
-        transformer.tell("left")
+        transformer.emit("left")

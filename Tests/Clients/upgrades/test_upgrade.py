@@ -72,7 +72,7 @@ def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_
             print(f"{each.library}: {len(each.programs[0].all('done'))} transactions, none failed")
 
 
-def test_what_cannot_be_done_unnoticed_or_was_not_done_is_said(new_cluster: Callable[..., Cluster]) -> None:
+def test_a_disruptive_or_incomplete_upgrade_is_reported(new_cluster: Callable[..., Cluster]) -> None:
     upgrade = Upgrade(new_cluster(1))
     assert "fewer than three nodes" in upgrade.run(status=1) and not upgrade.asked
     assert "node 1: restart-node 1" in upgrade.run("--allow-outage", "--dry-run") and not upgrade.asked
@@ -83,7 +83,7 @@ def test_what_cannot_be_done_unnoticed_or_was_not_done_is_said(new_cluster: Call
     assert "activating" in upgrade.run("--allow-outage", "--compose", "my compose.yaml") and upgrade.asked == [1]
 
 
-def test_the_documented_rights_are_enough_over_tls_and_a_login_that_ends_is_no_restart(
+def test_the_documented_acls_are_enough_over_tls_and_an_expired_session_is_no_restart(
     new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path
 ) -> None:
     certificates = Certificates(tmp_path / "certificates")

@@ -5,7 +5,7 @@ import shutil
 import time
 from collections.abc import Callable
 
-from harness.cluster import Cluster, is_well
+from harness.cluster import Cluster, reports_healthy
 from harness.node import Node
 from harness.waiting import until
 from workload.clients import Admin
@@ -32,7 +32,7 @@ class Faults:
         return self.chance.choice(self.cluster.nodes)
 
     def _wait_until_healthy(self) -> None:
-        until("the cluster is healthy", lambda: all(map(is_well, self.cluster.nodes)), pause=0.2)
+        until("the cluster is healthy", lambda: all(map(reports_healthy, self.cluster.nodes)), pause=0.2)
 
     def kill(self) -> None:
         node = self._victim()

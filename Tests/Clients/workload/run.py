@@ -74,7 +74,7 @@ class Workload:
         for fault in self.own_faults or self.faults.round():
             self._say(fault.__name__)
             fault()
-            self.cluster.wait_whole()
+            self.cluster.wait_healthy()
             if not self.workers_commit():
                 return False
             self._scan_state(f"scan after {fault.__name__} at {time.monotonic() - self.began:.0f} s")

@@ -38,7 +38,7 @@ import Testing
         return batch
     }
 
-    @Test func whatWasCompletedIsThereAfterACrash() throws {
+    @Test func completedWritesSurviveACrash() throws {
         let disk = SimulatedDisk(seed: 1)
         let opened = try Self.open(disk)
         let state = HardState(term: Term(3), vote: VoterID(node: NodeID(2), directory: .max))
@@ -59,7 +59,7 @@ import Testing
         #expect(again.groups.count == 1)
     }
 
-    @Test func aLaterEntryVoidsWhatStandsAtItsIndexAndAbove() throws {
+    @Test func aLaterEntryReplacesTheEntriesFromItsIndexOn() throws {
         let disk = SimulatedDisk(seed: 2)
         let opened = try Self.open(disk)
         try opened.journal.submit(batch(1) { $0.append(group, (1...5).map { Self.entry($0) }) })
@@ -69,7 +69,7 @@ import Testing
         #expect(found?.entries == [Self.entry(1), Self.entry(2), Self.entry(3, 2)])
     }
 
-    @Test func whatWasReleasedIsForgottenAndTheMarkStays() throws {
+    @Test func releasedEntriesAreForgottenAndTheMarkStays() throws {
         let disk = SimulatedDisk(seed: 3)
         let opened = try Self.open(disk)
         try opened.journal.submit(batch(1) { $0.append(group, (1...5).map { Self.entry($0) }) })
@@ -80,7 +80,7 @@ import Testing
         #expect(found?.entries == [Self.entry(4), Self.entry(5)])
     }
 
-    @Test func aSnapshotStartsTheLogAnew() throws {
+    @Test func aSnapshotRestartsTheLog() throws {
         let disk = SimulatedDisk(seed: 4)
         let opened = try Self.open(disk)
         try opened.journal.submit(batch(1) { $0.append(group, (1...5).map { Self.entry($0) }) })
@@ -392,9 +392,9 @@ import Testing
                 batch(index) { $0.append(RaftGroupID(index), [Self.entry(1, 1, String(repeating: "x", count: 1000))]) })
             opened.lane.drain()
         }
-        let told = opened.client.takeWanted()
-        #expect(told.count == 1, "once, until it is looked again")
-        let wanted = try #require(told.last)
+        let reported = opened.client.takeWanted()
+        #expect(reported.count == 1, "once, until it is looked again")
+        let wanted = try #require(reported.last)
         #expect(!wanted.isEmpty)
         #expect(wanted == (1...UInt64(wanted.count)).map { RaftGroupID($0) })
         try opened.journal.submit(batch(100) { for group in wanted { $0.release(group, through: Self.position(1)) } })

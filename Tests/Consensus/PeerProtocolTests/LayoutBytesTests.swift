@@ -73,7 +73,7 @@ import Testing
         for (note, expected) in notes { try expect(PeerFrame(notes: [note]), hex("00", "01", "01", "02", expected)) }
     }
 
-    @Test func whatNodesSayOfThemselves() throws {
+    @Test func introductionsKeepTheirEncoding() throws {
         let introduction = PeerIntroduction(voter: Self.one, cluster: 5, founders: [Self.two])
         let bytes = try PeerMessage.introduction(introduction).bytes(version: 1)
         #expect(Texts.hex(bytes) == hex("01", "00000001", long(7), long(5), "02", "00000002", long(8)))

@@ -25,7 +25,7 @@ import Testing
         try Self.measure("heartbeats of 50 groups", PeerFrame(messages: (0..<50).map { Self.message(RaftGroupID($0), heartbeat) }))
     }
 
-    @Test func nothingButALife() throws { try Self.measure("an empty frame", PeerFrame()) }
+    @Test func anEmptyFrame() throws { try Self.measure("an empty frame", PeerFrame()) }
 
     private static func message(_ group: RaftGroupID, _ kind: RaftMessage.Kind) -> PeerFrame.Message {
         let (from, to) = (VoterID(node: NodeID(1), directory: 77), VoterID(node: NodeID(2), directory: 78))

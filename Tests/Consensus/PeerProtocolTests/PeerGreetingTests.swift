@@ -29,7 +29,7 @@ import Testing
         #expect(try PeerGreeting.decode(try Self.bytes(greeting)) == greeting)
     }
 
-    @Test func whatNewerNodesAddAtTheEndIsNotRead() throws {
+    @Test func trailingFieldsFromNewerNodesAreIgnored() throws {
         var bytes = try Self.bytes(Self.greeting(2))
         bytes.writeString("news")
         #expect(try PeerGreeting.decode(bytes) == Self.greeting(2))
@@ -49,7 +49,7 @@ import Testing
         #expect(Texts.hex(try Self.bytes(greeting)) == expected)
     }
 
-    @Test func whatIsNoGreetingIsKnownAsSuch() throws {
+    @Test func anInvalidGreetingIsDetected() throws {
         #expect(try PeerGreeting.decode(ByteBuffer(string: "GET / HTTP/1.1\r\n")) == nil)
         #expect(try PeerGreeting.decode(ByteBuffer(bytes: [0, 18, 0, 4, 0, 0, 0, 1, 0, 0])) == nil)
         #expect(try PeerGreeting.decode(ByteBuffer()) == nil)
@@ -99,7 +99,7 @@ import Testing
         )
     }
 
-    @Test func whoCannotTalkIsToldWhy() throws {
+    @Test func anIncompatiblePeerGetsTheReason() throws {
         let own = Self.introduction(1, cluster: 10)
         #expect(Self.greeting(2).objection(of: own, versions: 1...1) == nil)
         #expect(Self.greeting(2, cluster: 10).objection(of: own, versions: 1...1) == nil)

@@ -9,7 +9,7 @@ import Testing
 @Suite struct PeerMessageTests {
     static let version = PeerMessage.versions.upperBound
 
-    @Test(arguments: 0..<400 as Range<UInt64>) func whatIsWrittenIsRead(seed: UInt64) throws {
+    @Test(arguments: 0..<400 as Range<UInt64>) func messagesRoundTrip(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         for _ in 0..<10 {
             let message = frames.message()
@@ -63,7 +63,7 @@ import Testing
         #expect(throws: ProtocolError.self) { try PeerMessage(decoding: bytes, version: Self.version) }
     }
 
-    @Test func whatFollowsAMessageIsAnError() throws {
+    @Test func trailingBytesAreAnError() throws {
         var bytes = try PeerMessage.chosen.bytes()
         bytes.writeInteger(UInt8(0))
         #expect(throws: ProtocolError.trailingBytes(1)) { try PeerMessage(decoding: bytes, version: Self.version) }

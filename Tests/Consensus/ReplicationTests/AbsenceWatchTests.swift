@@ -15,7 +15,7 @@ import Testing
 
     private static func at(_ seconds: Double) -> Instant { .origin + .seconds(seconds) }
 
-    @Test func whoOnlyRestartsIsNeverAbsent() {
+    @Test func aRestartingNodeIsNeverAbsent() {
         var watch = AbsenceWatch(patience: .seconds(9), silencePatience: .seconds(1))
         for restart in 0..<3 {
             let begin = Double(restart) * 20
@@ -25,14 +25,14 @@ import Testing
         }
     }
 
-    @Test func whoStaysAwayIsAbsentUntilItIsHeardAgain() {
+    @Test func aNodeThatStaysDownIsAbsentUntilItIsHeardAgain() {
         var watch = AbsenceWatch(patience: .seconds(9), silencePatience: .seconds(1))
         _ = watch.look(for: Self.three, Self.presence(living: [2]), at: Self.at(1))
         #expect(watch.look(for: Self.three, Self.presence(living: [2]), at: Self.at(10)) == [NodeID(3)])
         #expect(watch.look(for: Self.three, Self.presence(living: [2, 3]), at: Self.at(11)).isEmpty)
     }
 
-    @Test func whoIsCutOffTellsOnlyOfThoseThatHaveEnded() {
+    @Test func anIsolatedNodeReportsOnlyPeersThatHaveExited() {
         var watch = AbsenceWatch(patience: .seconds(9), silencePatience: .seconds(1))
         _ = watch.look(for: Self.three, Self.presence(living: []), at: Self.at(0))
         // The others may hear each other, and serve: clients must find them.
@@ -41,7 +41,7 @@ import Testing
     }
 
     /// No restart begins so, and its clients wait for answers that do not come.
-    @Test func whoFellSilentWhileItsConnectionsStoodIsAbsentSoon() {
+    @Test func anUnresponsiveNodeWithOpenConnectionsIsSoonAbsent() {
         var watch = AbsenceWatch(patience: .seconds(9), silencePatience: .seconds(1))
         let presence = Self.presence(living: [2])
         _ = watch.look(for: Self.three, presence, silent: [NodeID(3)], at: Self.at(0))
@@ -52,7 +52,7 @@ import Testing
         #expect(watch.look(for: Self.three, Self.presence(living: [2, 3]), at: Self.at(1.2)).isEmpty)
     }
 
-    @Test func whoWasRemovedIsForgotten() {
+    @Test func aRemovedNodeIsForgotten() {
         var watch = AbsenceWatch(patience: .seconds(9), silencePatience: .seconds(1))
         _ = watch.look(for: Self.three, Self.presence(living: [2]), at: Self.at(0))
         #expect(watch.look(for: Self.three.dropLast(), Self.presence(living: [2]), at: Self.at(10)).isEmpty)

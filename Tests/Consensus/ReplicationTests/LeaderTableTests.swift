@@ -15,9 +15,9 @@ struct LeaderTableTests {
         let lines = Mutex<[String]>([])
     }
 
-    @Test func itIsToldOnceWhenAllThatALostNodeLedHasOtherLeaders() {
-        let told = Told()
-        let table = LeaderTable(cores: OneCore()) { node, groups in told.lines.withLock { $0.append("\(node): \(groups)") } }
+    @Test func theCompletedFailoverOfALostNodeIsReportedOnce() {
+        let reported = Told()
+        let table = LeaderTable(cores: OneCore()) { node, groups in reported.lines.withLock { $0.append("\(node): \(groups)") } }
         func lead(_ group: UInt64, _ node: Int32, _ term: UInt64) {
             table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(node), term: Term(term)))
         }
@@ -28,20 +28,20 @@ struct LeaderTableTests {
         lead(1, 2, 3)
         lead(2, 3, 2)
         table.forget(RaftGroupID(2))
-        #expect(told.lines.withLock { $0 } == [])
+        #expect(reported.lines.withLock { $0 } == [])
         lead(3, 2, 2)
         lead(3, 1, 3)
-        #expect(told.lines.withLock { $0 } == ["3: 3"])
+        #expect(reported.lines.withLock { $0 } == ["3: 3"])
 
         // One that comes back before others were elected is no story.
         table.note(NodeID(1), isLost: true)
         table.note(NodeID(1), isLost: false)
         for group in UInt64(1)...4 { lead(group, 2, 9) }
-        #expect(told.lines.withLock { $0 } == ["3: 3"])
+        #expect(reported.lines.withLock { $0 } == ["3: 3"])
     }
 
     /// Who only is not heard here, because a link is cut, goes on leading what it led.
-    @Test func whoGoesOnLeadingIsNotReplaced() {
+    @Test func aLeaderThatKeepsLeadingIsNotReplaced() {
         let table = LeaderTable(cores: OneCore())
         for group in UInt64(1)...3 { table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(3), term: Term(1))) }
         #expect(!table.isReplaced(NodeID(3)) && !table.isReplaced(NodeID(2)))

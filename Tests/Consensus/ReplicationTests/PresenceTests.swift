@@ -13,20 +13,20 @@ import Testing
         return presence
     }
 
-    @Test func whoHearsNobodyAndKnowsNothingMayBeCutOff() {
+    @Test func aNodeThatHearsNoPeerMayBeIsolated() {
         let alone = Self.presence()
         #expect(alone.lacksMajority(Self.three) && alone.mayBeLedElsewhere(Self.three))
         #expect(alone.readOnlyServer(of: Self.three) == nil)
     }
 
-    @Test func whoIsLeftWhenOthersHaveEndedServesReaders() {
+    @Test func theSurvivorServesReadsWhenTheOthersHaveExited() {
         #expect(Self.presence(gone: [2, 3]).readOnlyServer(of: Self.three) == NodeID(1))
         // One that is silent cannot lead alone.
         #expect(Self.presence(gone: [2]).readOnlyServer(of: Self.three) == NodeID(1))
     }
 
     /// A group may elect another leader a moment before its node takes the former one's for lost.
-    @Test func whoIsUnheardCountsAsSilentBeforeItIsLost() {
+    @Test func anUnheardNodeIsUnresponsiveBeforeItIsLost() {
         let table = PeerTable()
         let heard = Instant(nanoseconds: 100_000_000_000)
         func isSilent(_ milliseconds: Int64) -> Bool {

@@ -25,18 +25,18 @@ import Testing
         var isDone = false
 
         mutating func ask(_ heads: inout SnapshotHeads, total: Int, at now: Instant) {
-            let answer: SnapshotMessage.Answer
+            let response: SnapshotMessage.Answer
             if here > 0 {
-                answer = heads.part(of: group, at: mark(group.rawValue).position, from: here, now: now) ?? .gone
+                response = heads.part(of: group, at: mark(group.rawValue).position, from: here, now: now) ?? .gone
             } else if let known = heads.firstPart(of: group, atLeast: .zero, now: now) {
-                answer = known
+                response = known
             } else if heads.makePlace() {
                 heads.insert(ByteBuffer(repeating: 1, count: total), of: group, at: mark(group.rawValue), now: now)
-                answer = heads.firstPart(of: group, atLeast: .zero, now: now) ?? .behind
+                response = heads.firstPart(of: group, atLeast: .zero, now: now) ?? .behind
             } else {
-                answer = .behind
+                response = .behind
             }
-            switch answer {
+            switch response {
             case .head(_, let from, _, let bytes): here = from + bytes.readableBytes
             case .gone: here = 0
             default: break

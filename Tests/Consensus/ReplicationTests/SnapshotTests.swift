@@ -63,7 +63,7 @@ import Testing
         #expect(new.replica?.configuration.voters == [leader.id, new.id])
     }
 
-    @Test func aFullDiskHoldsASnapshotUpAndTheLogIsToldOnce() throws {
+    @Test func aFullDiskDelaysASnapshotAndIsLoggedOnce() throws {
         var limits = Self.limits()
         limits.journal.freeBytesReserve = 0
         let (leader, new) = try pair(100, limits: limits)

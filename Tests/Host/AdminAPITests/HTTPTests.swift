@@ -23,9 +23,9 @@ import Testing
         try await withServer { port in
             let client = try await RawClient.connect(port)
             try await client.send("GET /live?x=1 HTTP/1.1\r\nHost: n\r\n\r\nGET /ready HTTP/1.1\r\nHost: n\r\n\r\n")
-            let answers = try await client.received("loading its data from disk\n")
-            #expect(answers.hasPrefix("HTTP/1.1 200 OK\r\n"))
-            #expect(answers.contains("\r\n\r\nthe node is starting\nHTTP/1.1 503 "))
+            let responses = try await client.received("loading its data from disk\n")
+            #expect(responses.hasPrefix("HTTP/1.1 200 OK\r\n"))
+            #expect(responses.contains("\r\n\r\nthe node is starting\nHTTP/1.1 503 "))
             #expect(client.isOpen)
             try await client.close()
         }
@@ -46,9 +46,9 @@ import Testing
         try await withServer { port in
             let client = try await RawClient.connect(port)
             try await client.send("HEAD /live HTTP/1.1\r\nHost: n\r\nConnection: close\r\n\r\n")
-            let answer = try await client.receivedToTheEnd()
-            #expect(answer.lowercased().contains("content-length: 21\r\n"))
-            #expect(answer.hasSuffix("\r\n\r\n"))
+            let response = try await client.receivedToTheEnd()
+            #expect(response.lowercased().contains("content-length: 21\r\n"))
+            #expect(response.hasSuffix("\r\n\r\n"))
         }
     }
 
@@ -57,8 +57,8 @@ import Testing
     private func expectRefusal(_ status: String, _ port: Int, _ request: String) async throws {
         let client = try await RawClient.connect(port)
         try await client.send(request)
-        let answer = try await client.receivedToTheEnd()
-        #expect(answer.hasPrefix("HTTP/1.1 \(status)"), "\(answer)")
+        let response = try await client.receivedToTheEnd()
+        #expect(response.hasPrefix("HTTP/1.1 \(status)"), "\(response)")
     }
 
     @Test func longTargetsAndHeadersAreRefused() async throws {
@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test func whatIsNoHTTPIsRefused() async throws {
+    @Test func invalidHTTPIsRejected() async throws {
         try await withServer { port in
             try await expectRefusal("400", port, "\u{0}\u{0}\u{0}\u{10}\u{0}\u{12}")
             try await expectRefusal("400", port, "GET / HTTP/1.1\r\nContent-Length: x\r\n\r\n")
@@ -95,7 +95,7 @@ import Testing
         }
     }
 
-    @Test func whoBringsNoWholeRequestOrTakesNoAnswerIsClosed() async throws {
+    @Test func aClientThatStallsItsRequestOrResponseIsClosed() async throws {
         try await withServer {
             $0.limits.idleMax = .seconds(1)
         } _: { port in
@@ -142,7 +142,7 @@ import Testing
     private struct SlowConsole: ConsoleBackend {
         let steps: AsyncStream<String>.Continuation
 
-        func answer(_ request: ConsoleRequest) async -> ConsoleAnswer {
+        func respond(_ request: ConsoleRequest) async -> ConsoleResponse {
             steps.yield("begun")
             do { try await Task.sleep(for: .seconds(20)) } catch { steps.yield("cancelled") }
             steps.finish()
@@ -157,16 +157,16 @@ import Testing
         } _: { port in
             let client = try await RawClient.connect(port)
             try await client.send("GET /console/api/records HTTP/1.1\r\n\r\n")
-            var told: [String] = []
+            var reported: [String] = []
             for await step in steps {
-                told.append(step)
+                reported.append(step)
                 if step == "begun" { try await client.close() }
             }
-            #expect(told == ["begun", "cancelled"])
+            #expect(reported == ["begun", "cancelled"])
         }
     }
 
-    @Test func aTakenPortIsToldWithWhatToDo() async throws {
+    @Test func aPortInUseIsReportedWithARemedy() async throws {
         try await withServer { port in
             var configuration = AdminServer.Configuration(
                 host: "127.0.0.1", port: port, version: "1", logLevel: LogThreshold(.info), reported: MetricRegistry())

@@ -11,7 +11,7 @@ import Testing
         return try MetricsPage(String(buffer: text.buffer))
     }
 
-    @Test func whatIsReportedThroughSwiftMetricsIsTold() throws {
+    @Test func valuesFromSwiftMetricsAreExposed() throws {
         let registry = MetricRegistry()
         for _ in 0..<3 { Counter(label: "martlet_log_lines", dimensions: [("level", "error")], factory: registry).increment() }
         let request = [("page", "/live"), ("status", "200")]
@@ -31,7 +31,7 @@ import Testing
         #expect(page.contains("a_thing_seconds_bucket{le=\"0.001\"} 0\n") && page.contains("a_thing_seconds_bucket{le=\"0.0025\"} 1\n"))
     }
 
-    @Test func whatNobodyExpectedIsToldUnderItsOwnName() {
+    @Test func anUnknownMetricIsExposedUnderItsOwnName() {
         let registry = MetricRegistry()
         Gauge(label: "a.library's thing", dimensions: [("x-y", "1")], factory: registry).record(7)
         var text = MetricsText()

@@ -56,7 +56,7 @@ import Testing
         #expect(try MetricsPage(String(buffer: one.buffer)).samples["martlet_group_offset"]?.count == 5)
     }
 
-    @Test func millisecondsAreToldInSeconds() {
+    @Test func millisecondsAreExposedAsSeconds() {
         var text = MetricsText()
         text.begin(.groupLagTime)
         let times: [Int64] = [0, 1, 20, 300, 1000, 60_050]
@@ -115,7 +115,7 @@ import Testing
     }
 
     /// `MARTLET_RECORD=1` writes it anew.
-    @Test func theDocumentSaysWhatTheCodeTells() throws {
+    @Test func theDocumentListsTheExposedMetrics() throws {
         let file = Self.root.appendingPathComponent("docs/reference/metrics.md")
         let document = try String(contentsOf: file, encoding: .utf8)
         let mark = "<!-- Generated from the code: MARTLET_RECORD=1 swift test --filter MetricsTextTests -->\n"

@@ -30,7 +30,7 @@ import Testing
         try await node.close()
     }
 
-    @Test func aNodeTellsOfItself() async throws {
+    @Test func aNodeDescribesItself() async throws {
         let node = try TestNode()
         try await node.open()
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
@@ -64,7 +64,7 @@ import Testing
         var groups: [String: Int]
     }
 
-    @Test func onlyWhoIsOnTheMachineChangesTheLogLevel() async throws {
+    @Test func onlyLocalClientsChangeTheLogLevel() async throws {
         let node = try TestNode()
         #expect(await node.ask("/log-level") == (200, "info\n"))
         #expect(await node.ask("/log-level", .PUT, body: "debug", isLocal: false).status == 403)

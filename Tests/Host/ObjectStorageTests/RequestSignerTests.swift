@@ -89,7 +89,7 @@ struct StoreResponseTests {
     @Test(arguments: [
         "", "<html>Welcome</html>", "<ListBucketResult><Contents><Key>a/1</Key>", "<Error><Code>InternalError</Code></Error>",
     ])
-    func whatIsNoWholeListIsNoEmptyOne(text: String) {
+    func anIncompleteListingIsAnError(text: String) {
         #expect(throws: ObjectStoreError.self) { try StoreResponse(status: 200, content: ByteBuffer(string: text)).page() }
     }
 }

@@ -34,7 +34,7 @@ func entries(_ files: [(name: String, size: Int64, highest: Int64?)]) throws -> 
     return try MQListing(jsonString: listing(files), options: options).entries
 }
 
-@Test func whatTheFilerListsIsRead() throws {
+@Test func theFilersListingIsParsed() throws {
     let files = try entries([("2026-12-24-21-29-36", 163, nil), ("2026-12-24-21-29-43", 123, 8)])
     #expect(files.map(\.name) == ["2026-12-24-21-29-36", "2026-12-24-21-29-43"])
     #expect(files.flatMap(\.chunks).map(\.size) == [163, 123])

@@ -75,7 +75,7 @@ func pieces(_ buffer: ByteBuffer, _ dice: inout Dice) -> [ByteBuffer] {
     }
 }
 
-@Test func failuresAreToldInWords() {
+@Test func failuresHaveReadableMessages() {
     func told(_ headers: HPACKHeaders) -> String? { CallFailure(ending: headers)?.description }
     #expect(told([":status": "200", "grpc-status": "0"]) == nil)
     #expect(told(["grpc-status": "2", "grpc-message": "topic a.b not found%3A caf%C3%A9"]) == "error: topic a.b not found: café")

@@ -10,13 +10,13 @@ private struct Listener {
     private var events: AsyncStream<PublishingEvent>.Iterator
 
     init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, topic: String = "b") {
-        let (events, told) = AsyncStream.makeStream(of: PublishingEvent.self)
+        let (events, reported) = AsyncStream.makeStream(of: PublishingEvent.self)
         self.events = events.makeAsyncIterator()
         let partition = PublishedPartition(namespace: "a", topic: topic, partition: partition, partitionCount: count)
         stream = publisher.open(partition) { event in
-            told.yield(event)
+            reported.yield(event)
             // Nothing follows: a test that waits for more is to fail, not to hang.
-            if case .broken = event { told.finish() }
+            if case .broken = event { reported.finish() }
         }
     }
 
@@ -62,7 +62,7 @@ private struct Listener {
 @Test func morePartitionsThanAConnectionAllowsArePublished() async throws {
     let seaweed = try await StandIn(streamsMax: 8)
     defer { seaweed.close() }
-    var patience = Patience.short
+    var patience = PublisherTimeouts.short
     (patience.callsPerConnection, patience.filerRequestsMax, patience.looking) = (4, 2, .seconds(1))
     let publisher = seaweed.publisher(patience)
     var listeners = (0..<24).map { Listener(publisher, Int32($0 % 2), topic: "t\($0 / 2)") }
@@ -84,8 +84,8 @@ private struct Listener {
     var first = Listener(publisher, 0)
     first.send(0..<1)
     #expect(await first.next { _ in true } == .taken(before: 1))
-    let told = await second.next { _ in true }
-    #expect(told == .taken(before: 1), "\(String(describing: told))")
+    let reported = await second.next { _ in true }
+    #expect(reported == .taken(before: 1), "\(String(describing: reported))")
     #expect(seaweed.disk.withLock { $0.makings } == 1)
 }
 
@@ -109,13 +109,13 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     seaweed.disk.withLock { $0.mood = mood }
-    var patience = Patience.short
+    var patience = PublisherTimeouts.short
     if case .isSilent = mood { patience.taking = .milliseconds(50) }
     let publisher = seaweed.publisher(patience)
     var listener = Listener(publisher)
     listener.send(0..<3)
-    let told = await listener.reason() ?? "nothing"
-    #expect(told.contains(reason) && told.contains("the broker at 127.0.0.1:"), "\(told)")
+    let reported = await listener.reason() ?? "nothing"
+    #expect(reported.contains(reason) && reported.contains("the broker at 127.0.0.1:"), "\(reported)")
     // The next one goes well, as soon as the broker does.
     seaweed.disk.withLock { $0.mood = .well }
     var next = Listener(publisher)
@@ -126,7 +126,7 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
 @Test func recordsThatAreNeverWrittenBreakTheStream() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
-    var patience = Patience.short
+    var patience = PublisherTimeouts.short
     patience.storing = .milliseconds(50)
     var listener = Listener(seaweed.publisher(patience))
     listener.send(0..<3)
@@ -138,6 +138,6 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     let publisher = seaweed.publisher()
     try await seaweed.stop()
     var listener = Listener(publisher)
-    let told = await listener.reason() ?? "nothing"
-    #expect(told.hasPrefix("the broker at 127.0.0.1:") && told.hasSuffix("cannot connect: connection refused"), "\(told)")
+    let reported = await listener.reason() ?? "nothing"
+    #expect(reported.hasPrefix("the broker at 127.0.0.1:") && reported.hasSuffix("cannot connect: connection refused"), "\(reported)")
 }

@@ -28,7 +28,7 @@ import Testing
     #expect(records.storedBefore == 2)
 }
 
-@Test(arguments: 1...100) func whatIsTakenAndStoredIsWhatAListWouldSay(seed: UInt64) throws {
+@Test(arguments: 1...100) func acceptedAndStoredOffsetsMatchAListModel(seed: UInt64) throws {
     var dice = Dice(seed)
     var records = SentRecords()
     var list: [(offset: Int64, number: Int64?)] = []

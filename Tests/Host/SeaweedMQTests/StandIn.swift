@@ -69,7 +69,7 @@ final class StandIn: Sendable {
 
     func close() { for server in servers { server.close(promise: nil) } }
 
-    func publisher(_ patience: Patience = .short) -> SeaweedPublisher {
+    func publisher(_ patience: PublisherTimeouts = .short) -> SeaweedPublisher {
         let addresses = servers.map { ServerAddress("127.0.0.1:\($0.localAddress!.port!)")! }
         return SeaweedPublisher(
             broker: addresses[0], filer: addresses[1], clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
@@ -111,9 +111,9 @@ final class TestClock: Environment.Clock {
     var wallTime: WallTime { WallTime(milliseconds: 1_798_147_775_000 + 1000 * seconds.load(ordering: .relaxed)) }
 }
 
-extension Patience {
-    static var short: Patience {
-        var patience = Patience()
+extension PublisherTimeouts {
+    static var short: PublisherTimeouts {
+        var patience = PublisherTimeouts()
         (patience.again, patience.settling, patience.looking) = (.milliseconds(5), .milliseconds(5), .milliseconds(5))
         // Simulations beside a test can keep it from its next step for minutes.
         patience.storing = .minutes(20)

@@ -33,7 +33,7 @@ import Testing
         #expect(refresh(contexts).isEmpty)
     }
 
-    @Test func aCertificateWhoseKeyHasYetToFollowIsNoNews() throws {
+    @Test func aCertificateWhoseKeyHasYetToFollowIsNotReported() throws {
         let contexts = try TLSContexts(folder.files, [policy])
         let first = contexts[policy]
         let old = try String(contentsOfFile: folder.file("node-1.key"), encoding: .utf8)
@@ -57,7 +57,7 @@ import Testing
         }
     }
 
-    @Test func expiryIsToldAMonthAheadOnceADay() throws {
+    @Test func expiryIsLoggedDailyFromAMonthAhead() throws {
         let contexts = try TLSContexts(folder.files, [policy])
         let end = contexts.ownCertificate.notAfter
         let days = (end.milliseconds - now.milliseconds) / CertificateExpiry.day
@@ -70,7 +70,7 @@ import Testing
         #expect(refresh(contexts, days: days + 1).first?.contains(" expired on \(CertificateExpiry.text(end))") ?? false)
     }
 
-    @Test func whatCannotBeUsedIsNamedWithItsFile() throws {
+    @Test func anUnusableFileIsNamedInTheError() throws {
         func problem(_ change: (inout TLSFiles) -> Void) throws -> String {
             var files = folder.files
             change(&files)

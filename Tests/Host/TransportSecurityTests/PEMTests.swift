@@ -41,7 +41,7 @@ import Testing
         #expect(String(decoding: PEMText.plain(Array(key.replacing("\n", with: "\r\n").utf8)), as: UTF8.self) == key)
     }
 
-    @Test func whatWindowsSavesAsBytesIsToldWithTheCommandThatConvertsIt() throws {
+    @Test func aBinaryCertificateIsReportedWithTheCommandThatConvertsIt() throws {
         try Data([0x30, 0x82, 1, 1, 0]).write(to: URL(fileURLWithPath: folder.file("node-1.pem")))
         let problem = try #require(throws: TLSProblem.self) { _ = try TLSMaterial(folder.files) }
         #expect("\(problem)".contains("openssl x509 -inform der -in \(folder.file("node-1.pem"))"))

@@ -9,12 +9,12 @@ struct AdminOptionsTests {
     }
 
     @Test(arguments: ["127.0.0.1:1", "localhost:1", "'[::1]:1'", "127.8.9.1:1"])
-    func whatOnlyThisMachineReachesNeedsNoSecret(address: String) throws {
+    func aLoopbackListenerNeedsNoSecret(address: String) throws {
         #expect(try admin("admin-listen: \(address)").token == nil)
     }
 
     @Test(arguments: ["0.0.0.0:1", "'[::]:1'", "10.0.0.1:1", "broker.example.com:1", "SSL://0.0.0.0:1"])
-    func whatOthersReachNeedsOne(address: String) throws {
+    func anExposedListenerNeedsASecret(address: String) throws {
         let tls = "\ntls.certificate: a\ntls.ca: b"
         let error = try #require(throws: ConfigurationError.self) { _ = try admin("admin-listen: \(address)\(tls)") }
         #expect(error.description.contains("set admin.token") && error.description.contains("admin.security=open"))
@@ -38,7 +38,7 @@ struct AdminOptionsTests {
         #expect(throws: ConfigurationError.self) { _ = try admin("admin.token-file: /none") }
     }
 
-    @Test func aTokenIsToldToNobody() throws {
+    @Test func aTokenIsNeverShown() throws {
         let error = try #require(throws: ConfigurationError.self) { _ = try admin("admin.token: 'two words'") }
         #expect(!error.description.contains("two words"))
     }

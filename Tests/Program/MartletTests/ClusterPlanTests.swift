@@ -46,7 +46,7 @@ struct ClusterPlanTests {
         #expect(load == [1: 9, 2: 9, 3: 9, 4: 9])
     }
 
-    @Test func whoHasItsShareGetsNothing() {
+    @Test func aNodeWithItsShareGetsNoMoreReplicas() {
         var spread = ReplicaSpread(onto: 3, of: Self.view(1...3, Self.twelve), among: [1, 2, 3])
         #expect(spread.moves().isEmpty)
     }

@@ -47,7 +47,7 @@ struct ClusterReportTests {
         return .account(account)
     }
 
-    @Test func aWholeClusterIsWellAndItsLeadersAreCounted() {
+    @Test func aFullyReplicatedClusterIsHealthyAndItsLeadersAreCounted() {
         let report = ClusterReport(view([(1, [1, 2], [1, 2]), (2, [2, 1], [1, 2]), (2, [1, 2], [2, 1])]))
         #expect(report.nodes.map(\.id) == [1, 2])
         #expect(report.nodes.map(\.leads) == [1, 2])
@@ -66,7 +66,7 @@ struct ClusterReportTests {
         return survey
     }
 
-    @Test func aSingleAddressIsWellForAUserWhoMayNotDescribeTheCluster() {
+    @Test func aSingleAddressIsHealthyForAUserWhoMayNotDescribeTheCluster() {
         var survey = singleAddress(inSync: [1, 2, 3])
         survey.view.reveal(.with { $0.errorCode = .clusterAuthorizationFailed })
         survey.bootstrapAccounts = [NodeAccount()]
@@ -81,7 +81,7 @@ struct ClusterReportTests {
         #expect(ClusterReport(survey).problems.map(\.kind) == [.noController, .noLeader])
     }
 
-    @Test func whatIsMissingIsNamed() {
+    @Test func theReportNamesEverythingThatIsMissing() {
         let report = ClusterReport(view([(-1, [1, 2], [1]), (2, [2, 1], [2]), (2, [3, 2], [2, 3])]))
         #expect(report.withoutLeader.map(\.partition) == [0])
         // Of two replicas one is no majority.
@@ -93,7 +93,7 @@ struct ClusterReportTests {
         #expect(report.lines.contains("  t-1: replicas 2, 1, missing on 1"))
     }
 
-    @Test func aCertificateThatEndsWithinAMonthIsToldAndNothingElseLacks() {
+    @Test func aCertificateThatExpiresWithinAMonthIsTheOnlyProblemReported() {
         func report(endingIn days: Int64...) -> ClusterReport {
             var survey = view([(1, [1], [1])])
             survey.responses[2] = response(of: 2) { account in
@@ -109,7 +109,7 @@ struct ClusterReportTests {
         #expect(report(endingIn: -1).lines.suffix(2).first?.contains("expired on 2027-01-14") == true)
     }
 
-    @Test func addressesThatAllLeadToOneNodeAreNotWell() {
+    @Test func addressesThatAllLeadToOneNodeAreUnhealthy() {
         var survey = view([])
         survey.responses = [1: response(of: 1), 2: response(of: 1)]
         let report = ClusterReport(survey)
@@ -166,7 +166,7 @@ struct ClusterReportTests {
         #expect(ClusterReport(survey).nodes.map { "\($0.release ?? "") \($0.state)" } == ["1.2.3 active", "0.2.0 leaving"])
     }
 
-    @Test func aClusterWithoutAControllerIsNotWell() {
+    @Test func aClusterWithoutAControllerIsUnhealthy() {
         #expect(!ClusterReport(view([], controller: -1)).isWell)
     }
 

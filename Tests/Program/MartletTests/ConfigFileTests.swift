@@ -95,12 +95,12 @@ struct ConfigFileTests {
         ("num.partitons=1", "num.partitons is not a known setting; did you mean num.partitions?"),
         ("log.dirs=/a,/b", "log.dirs=/a,/b is not valid: expected one directory: multiple log directories are not supported"),
     ])
-    func whatKafkaDoesAndMartletDoesNotIsRefusedWithWhatToDoInstead(_ text: String, _ message: String) throws {
+    func anUnsupportedKafkaSettingIsRejectedWithAnAlternative(_ text: String, _ message: String) throws {
         let error = try #require(throws: ConfigurationError.self) { _ = try options(text.utf8, path: "server.properties") }
         #expect(error.description.hasPrefix("server.properties: \(message)"), "\(error)")
     }
 
-    @Test func whatIsWrittenWrongIsToldWithItsLine() throws {
+    @Test func aMistakeIsReportedWithItsLine() throws {
         let umlaut: UInt8 = 0xFC
         for (bytes, message) in [
             (
@@ -150,7 +150,7 @@ struct ConfigFileTests {
         #expect(variables == ["MARTLET_LISTEN": "0.0.0.0:9092", "MARTLET_DATA_DIR": "/data", "MARTLET_CORES": "2", "HOME": "\"x\""])
     }
 
-    @Test func aFileWithSecretsThatEverybodyCanReadIsTold() throws {
+    @Test func aWorldReadableFileWithSecretsIsReported() throws {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("martlet-\(UUID().uuidString).yaml")
         try "admin.token: abcdefgh\n".write(to: file, atomically: true, encoding: .utf8)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: file) } }

@@ -128,7 +128,7 @@ struct ConfigurationTests {
         #expect(try file("# only this\n").isEmpty)
     }
 
-    @Test func anUnknownVariableIsToldAndAnUnknownKeyInOneIsAnError() throws {
+    @Test func anUnknownVariableIsReportedAndAnUnknownKeyInOneIsAnError() throws {
         #expect(
             try EnvironmentSettings.read(["MARTLET_DATADIR": "x", "PATH": "y", "MARTLET_BOOTSTRAP": "z"]).unknown == ["MARTLET_DATADIR"])
         #expect(throws: ConfigurationError.self) { _ = try EnvironmentSettings.read(["MARTLET_SET_nothing_like_it": "1"]) }
@@ -138,7 +138,7 @@ struct ConfigurationTests {
         #expect(limit.map(\.key) == ["limits.journal.segment-bytes"])
     }
 
-    @Test func secretsAreNotTold() {
+    @Test func secretSettingsAreHidden() {
         let error = #expect(throws: ConfigurationError.self) {
             _ = try ServeOptions(places: [[flag("ssl.key.password", "one"), flag("ssl.key.password", "two")]])
         }
@@ -150,7 +150,7 @@ struct ConfigurationTests {
         #expect(try ServeOptions(places: [try file(text)]).node.settings["connections.max.idle.ms"] == "-1")
     }
 
-    @Test func whatHasNoEffectIsTold() throws {
+    @Test func aSettingWithoutEffectIsReported() throws {
         #expect(
             try ServeOptions(places: [try file("num.io.threads: 8\nnum.partitions: 2")]).warnings == [
                 "without effect in Martlet: num.io.threads"
@@ -192,9 +192,9 @@ struct ConfigurationTests {
 
     @Test func aListenerOnAllAddressesAdvertisesTheMachinesNameAndSaysSo() throws {
         let options = try ServeOptions(places: [[flag("listen", "0.0.0.0:9092")]])
-        let told = options.listeners[0].advertisedAddress(hostName: "here")
-        #expect(told.address == HostPort(host: "here", port: 9092))
-        #expect(told.warning?.contains("here:9092") ?? false)
+        let reported = options.listeners[0].advertisedAddress(hostName: "here")
+        #expect(reported.address == HostPort(host: "here", port: 9092))
+        #expect(reported.warning?.contains("here:9092") ?? false)
         let given = try ServeOptions(places: [[flag("listen", "0.0.0.0:9092"), flag("advertised", "broker")]])
         #expect(given.listeners[0].advertisedAddress(hostName: "here").address == HostPort(host: "broker", port: 9092))
         #expect(given.listeners[0].advertisedAddress(hostName: "here").warning == nil)

@@ -74,7 +74,7 @@ struct DiagnosisTests {
         #expect(!Diagnosis(down).lines.joined().contains("are running; if their logs report lost disks"))
     }
 
-    @Test func aClusterWhoseNodesAnswerIsWell() {
+    @Test func aClusterWhoseNodesRespondIsHealthy() {
         let diagnosis = Diagnosis(facts())
         #expect(diagnosis.findings == [])
         #expect(diagnosis.lines.last == "all is well")
@@ -89,7 +89,7 @@ struct DiagnosisTests {
         #expect(diagnosis.lines.last == "all is well as far as could be checked")
     }
 
-    @Test func whatKeepsAClientFromTheFirstAddressIsSaidWithWhatToDo() {
+    @Test func aBootstrapFailureIsReportedWithARemedy() {
         func only(_ visit: Visit, _ host: String = "h.example.com") -> Finding? {
             let findings = Diagnosis(
                 DoctorFacts(now: now, bootstrapServers: [.init(address: BrokerAddress(host: host, port: 9092), visit: visit)])
@@ -133,7 +133,7 @@ struct DiagnosisTests {
         }
     }
 
-    @Test func whereNobodySaysWhomItHearsBothCausesAreNamed() {
+    @Test func bothCausesAreNamedWhenNoNodeReportsItsPeers() {
         func quiet(_ id: Int32) -> Visit {
             answer(id) {
                 $0.node = nil
@@ -237,7 +237,7 @@ struct DiagnosisTests {
         #expect(clocks(.seconds(90), .seconds(90), .seconds(90)) == ["the clock of this machine is 90.0 s behind that of the nodes"])
     }
 
-    @Test func aCertificateIsToldAMonthBeforeItsEnd() {
+    @Test func aCertificateIsReportedAMonthBeforeItExpires() {
         func days(_ days: Int64) -> [Finding.Kind] {
             let certificate = NodeAccount.Certificate(file: "/n.pem", end: WallTime(milliseconds: now.milliseconds + days * 86_400_000))
             return kinds(facts { $0.nodes[1] = answer(1) { $0.certificates = [certificate] } })
@@ -247,7 +247,7 @@ struct DiagnosisTests {
         #expect(days(-1) == [.certificateEnds])
     }
 
-    @Test func whatTheClusterLacksIsTold() {
+    @Test func theClustersProblemsAreReported() {
         #expect(kinds(facts { $0.view?.controller = nil }) == [.noController])
         #expect(kinds(facts { $0.coordinatorFailure = "none" }) == [.noCoordinator])
         func partition(_ leader: Int32, _ inSync: [Int32], _ replicas: [Int32] = [1, 2, 3]) -> [Finding.Kind] {

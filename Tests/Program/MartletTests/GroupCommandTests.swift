@@ -43,7 +43,7 @@ struct GroupCommandTests {
         #expect(plan.map(\.new) == expected)
     }
 
-    @Test func whatCannotBeResetIsRefusedByName() {
+    @Test func anImpossibleResetIsRejectedByName() {
         let error = #expect(throws: KafkaClientError.self) {
             _ = try PlannedOffset.plan([a], to: .shift(1), committed: [:], starts: [a: 0], ends: [a: 9])
         }
@@ -78,7 +78,7 @@ struct GroupCommandTests {
         #expect(throws: (any Error).self) { _ = try ResetOffsets.parse(arguments) }
     }
 
-    @Test func aResetIsADryRunUnlessToldOtherwise() throws {
+    @Test func aResetIsADryRunByDefault() throws {
         #expect(try !ResetOffsets.parse(["g", "--topic", "t:1", "--shift-by", "-5"]).execute)
         #expect(try ResetOffsets.parse(["g", "--all-topics", "--shift-by", "-5", "--execute"]).shiftBy == -5)
     }

@@ -8,7 +8,7 @@ import Testing
 @testable import martlet
 
 struct HealthTests {
-    @Test func whoListensOnAllAddressesIsFoundOnThisMachine() {
+    @Test func aWildcardListenerIsFoundOnThisMachine() {
         #expect(HostPort(host: "0.0.0.0", port: 1).dialled == HostPort(host: "127.0.0.1", port: 1))
         #expect(HostPort(host: "::", port: 1).dialled == HostPort(host: "::1", port: 1))
         #expect(HostPort(host: "10.0.0.1", port: 1).dialled == HostPort(host: "10.0.0.1", port: 1))
@@ -26,8 +26,8 @@ struct HealthTests {
             AdminServer.Configuration(
                 host: "127.0.0.1", port: 0, version: "test", logLevel: LogThreshold(.info), reported: MetricRegistry()),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let answer = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
-        #expect(answer.status == 503 && answer.text.hasPrefix("not ready: ") && !answer.text.hasSuffix("\n"))
+        let response = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
+        #expect(response.status == 503 && response.text.hasPrefix("not ready: ") && !response.text.hasSuffix("\n"))
         #expect(try await HTTPGet("/live", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send().status == 200)
         try await server.close()
         do {

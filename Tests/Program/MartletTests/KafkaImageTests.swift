@@ -287,7 +287,7 @@ final class KafkaImageTests {
         ("KAFKA_NODE_ID_COMMAND=hostname", "runs no shell commands"),
         ("KAFKA_CONTROLLER_QUORUM_VOTERS=\nKAFKA_ZOOKEEPER_CONNECT=zk\nKAFKA_DEFAULT_REPLICATION_FACTOR=3", "list them in MARTLET_PEERS"),
     ])
-    func whatWouldBeLessSafeThanInKafkaIsRejected(variables: String, message: String) throws {
+    func settingsThatWouldBeLessSafeThanInKafkaAreRejected(variables: String, message: String) throws {
         let error = try #require(throws: ConfigurationError.self) { try self.options(Self.kraft, variables) }
         #expect(error.description.contains(message) && !error.description.contains("hush"), "\(error)")
     }

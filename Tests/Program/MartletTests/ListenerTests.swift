@@ -21,8 +21,8 @@ struct ListenerTests {
             """)
         #expect(options.listeners.map(\.name) == ["PLAINTEXT", "SSL", "CLIENTS"])
         #expect(options.listeners.map(\.address.description) == ["127.0.0.1:9092", "0.0.0.0:9093", "[::1]:9094"])
-        let told = options.listeners.map { $0.advertisedAddress(hostName: "never").address.description }
-        #expect(told == ["127.0.0.1:9092", "broker.example.com:19093", "inside.example.com:9094"])
+        let reported = options.listeners.map { $0.advertisedAddress(hostName: "never").address.description }
+        #expect(reported == ["127.0.0.1:9092", "broker.example.com:19093", "inside.example.com:9094"])
         #expect(options.listeners[0].security == .plaintext)
         var expected = TLSOptions(files: TLSFiles(certificate: "node.pem", key: "node.pem", authorities: "ca.pem"))
         #expect(options.listeners[1].security == .tls(expected))
@@ -68,7 +68,7 @@ struct ListenerTests {
         #expect(new?.versions == .tls13 ... .tls13)
     }
 
-    @Test func nodesSpeakPlaintextOnOneMachineOrWhenToldTo() throws {
+    @Test func peersUsePlaintextOnlyOnOneMachineOrWhenConfigured() throws {
         #expect(try options("peers: 1@127.0.0.1:1,2@localhost:2").peerTLS == nil)
         #expect(try options("peers: 1@10.0.0.1:1,2@10.0.0.2:1\npeer-security: plaintext").peerTLS == nil)
         let tls = try options("peers: 1@10.0.0.1:1,2@10.0.0.2:1\ntls.certificate: a\ntls.ca: b").peerTLS
@@ -114,7 +114,7 @@ struct ListenerTests {
         ("listener.name.ssl.ssl.client.auth: none", "is for a listener that does not exist"),
         ("listener.name.plaintext.num.partitions: 1", "is not a listener setting"),
     ])
-    func aWrongListenerIsToldWithItsSettingAndWhatIsAllowed(text: String, message: String) throws {
+    func anInvalidListenerIsReportedWithItsSettingAndTheAllowedValues(text: String, message: String) throws {
         let error = try #require(throws: ConfigurationError.self) { _ = try options(text) }
         #expect(error.description.hasPrefix("m.yaml: "))
         #expect(error.description.contains(message), "\(error.description)")
@@ -169,7 +169,7 @@ struct ListenerTests {
         #expect(some.warnings.contains { $0.contains("supports only SCRAM-SHA-512") })
     }
 
-    @Test func aCertificateThatNoListenerUsesIsTold() throws {
+    @Test func anUnusedCertificateIsReported() throws {
         #expect(try options("tls.certificate: a").warnings.count == 1)
         #expect(try options("listen: SSL://:1\ntls.certificate: a").warnings.isEmpty)
     }

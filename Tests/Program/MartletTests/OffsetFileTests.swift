@@ -76,7 +76,7 @@ struct OffsetFileTests {
             "line 2: expected a JSON object; a file cannot mix CSV and JSON"
         ),
     ])
-    func whatIsNoOffsetOrCouldBeTwoIsRefusedWithItsLineAndWhy(_ text: String, _ message: String) {
+    func anInvalidOrAmbiguousOffsetIsRejectedWithItsLineAndReason(_ text: String, _ message: String) {
         let error = #expect(throws: OffsetLine.Malformed.self) { _ = try read(text) }
         #expect(error?.description == message)
     }
@@ -90,7 +90,7 @@ struct OffsetFileTests {
         #expect(error?.description.hasPrefix("line 1: it has characters that cannot be decoded: save the file as UTF-8") == true)
     }
 
-    @Test func whatIsLongerThanAFileOfItsKindIsRefused() throws {
+    @Test func anOversizedFileIsRejected() throws {
         let error = #expect(throws: FileProblem.self) { _ = try TextFile.read("/dev/zero") }
         #expect(error?.description == "it is larger than 1MiB")
     }

@@ -54,7 +54,7 @@ struct OffsetTimelineTests {
         #expect(event.summary == "2 offsets of t; \(Int64.max) back")
     }
 
-    @Test func theLagIsComputedAtSamplesAndEvenlyWhileTheGroupStandsStill() {
+    @Test func theLagIsComputedAtSamplesAndEvenlyWhileTheGroupIsStalled() {
         let entries = [entry(.sample, at: 1000, 1), entry(.sample, at: 5000, 2), entry(.sample, at: 9500, 3)]
         let moments = PastLag.moments(of: timeline(entries, now: entry(.current, at: 10_000, 3, since: 9500)), periodMs: 6000)
         #expect(Set(moments.map(\.atMs)).sorted() == [5000, 9500, 9600, 9700, 9800, 9900, 10_000])

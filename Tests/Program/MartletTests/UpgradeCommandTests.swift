@@ -22,7 +22,7 @@ struct UpgradeCommandTests {
     @Test(arguments: [
         [], ["--ssh", "a", "--command", "b"], ["--command", "a", "--sudo"], ["--command", ""], ["--ssh", "a", "--settle", "0"],
     ])
-    func whatCannotBeMeantIsRefused(words: [String]) {
+    func invalidOptionsAreRejected(words: [String]) {
         #expect(throws: (any Error).self) { _ = try UpgradeCluster.parse(words) }
     }
 
@@ -50,14 +50,14 @@ struct UpgradeCommandTests {
         var response = MetadataResponse()
         response.controllerId = 1
         response.topics = [.with { $0.partitions = [.with { ($0.leaderId, $0.replicaNodes, $0.isrNodes) = (1, all, all) }] }]
-        var answers: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
+        var responses: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
         for node in all {
             var answer = UpgradeObservation.Answer(view: ClusterView(response), account: NodeAccount(), state: .active)
             (answer.account.node, answer.account.hears) = (node, all.filter { $0 != node })
             if node == 3 { change(&answer) }
-            answers.append((node, .success(answer)))
+            responses.append((node, .success(answer)))
         }
-        return UpgradeObservation(clusterID: response.clusterId, answers)
+        return UpgradeObservation(clusterID: response.clusterId, responses)
     }
 
     @Test(arguments: ["disk_full", "slow_disk", "damaged_data", "limit_reached"])

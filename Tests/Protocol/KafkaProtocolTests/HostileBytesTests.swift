@@ -34,7 +34,7 @@ import Testing
         }
     }
 
-    @Test func whatFollowsARequestIsNotLookedAt() throws {
+    @Test func bytesAfterARequestAreIgnored() throws {
         let all = MetadataRequest.with { $0.topics = nil }
         let bytes = try #require(try all.encode(version: 13).joined()).readableBytesView + [0, 0, 0]
         #expect(try MetadataRequest.decode(prefixOf: ByteBuffer(bytes: bytes), version: 13).topics == nil)
@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test(arguments: [UInt64(1), 2, 3])
-    func whatAMutatedFrameDecodesToIsWrittenAndReadTheSame(seed: UInt64) throws {
+    func aMutatedFrameThatDecodesRoundTrips(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var decoded = 0
         for (codec, schema) in Repository.messages {

@@ -11,7 +11,7 @@ import Testing
         #expect(KafkaUUID(high: 0x0001_0203_0405_0607, low: 0x0809_0A0B_0C0D_0E0F).description == "AAECAwQFBgcICQoLDA0ODw")
     }
 
-    @Test func namesAreToldApartAndOrderedByTheirBytes() {
+    @Test func namesAreComparedAndOrderedByTheirBytes() {
         let names = ["", "K", "cafe\u{301}", "caf\u{E9}", "\u{212A}"]
         #expect(names[1] == names[4] && names[2] == names[3])
         for (position, name) in names.enumerated() {
@@ -59,7 +59,7 @@ import Testing
         }
     }
 
-    @Test func aTimedUUIDTellsWhenItWasMade() {
+    @Test func aTimedUUIDContainsItsCreationTime() {
         var random = SeededRandom(seed: 3)
         for time: Int64 in [0, 1, 1_797_750_000_000, 253_402_300_799_999] {
             let id = KafkaUUID.timed(time, using: &random)

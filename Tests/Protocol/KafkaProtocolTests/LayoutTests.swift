@@ -46,7 +46,7 @@ import Testing
     }
 
     /// What nodes of an older release do not know they are not told.
-    @Test func whatCameLaterIsLeftToLaterVersions() throws {
+    @Test func newerFieldsAreOmittedFromOlderVersions() throws {
         let file = try LayoutParser(Self.text)
         let source = LayoutEmitter.source(of: file.layouts, imports: file.imports, origin: "Test.schema")
         let expected = [

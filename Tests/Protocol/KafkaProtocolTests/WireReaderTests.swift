@@ -10,7 +10,7 @@ import Testing
         try WireReader.open(ByteBuffer(bytes: bytes), body)
     }
 
-    @Test func whatIsUTF8IsForNobodyButTheLibraryToSay() {
+    @Test func textValidationMatchesTheStandardLibrary() {
         var random = SeededRandom(seed: 7)
         let pieces: [[UInt8]] = [
             Array("orders".utf8), Array("é".utf8), Array("日本".utf8), Array("🦅".utf8), [0x80], [0xC3], [0xED, 0xA0, 0x80],
@@ -57,7 +57,7 @@ import Testing
         #expect(throws: ProtocolError.varintTooLong) { try long([0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x02]) }
     }
 
-    @Test func whatIsWrittenAsAVarintIsReadAgain() throws {
+    @Test func varintsRoundTrip() throws {
         for shift in 0..<64 {
             for value in [Int64(1) << shift, -(Int64(1) << (shift % 63)), (Int64(1) << (shift % 63)) - 1] {
                 var writer = WireWriter()

@@ -24,7 +24,7 @@ struct FramingTests {
     }
 
     @Test("What some clients cannot read is packed anew, with the same codec", arguments: Golden.unreadable)
-    func packedAnew(stream: Golden.Stream) throws {
+    func recompression(stream: Golden.Stream) throws {
         let sent = try batch(stream)
         // Also where the other framing is a little larger, and the producer kept to the topic's limit.
         let stored = try accept(sent, batchBytesMax: sent.readableBytes)

@@ -46,7 +46,7 @@ struct ProviderTokenTests {
         }
     }
 
-    @Test func whatItSaysMustBeWhatIsExpected() throws {
+    @Test func claimsMustHaveTheExpectedValues() throws {
         let token = try #require(TokenSamples.tokens["RS256"])
         #expect(try refusal(of: token) { $0.issuer = "https://login.example.com" } == nil)
         #expect(try refusal(of: token) { $0.issuer = "https://elsewhere.example.com" }?.cause.contains("issued by") ?? false)

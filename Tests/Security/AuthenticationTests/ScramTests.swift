@@ -20,8 +20,8 @@ struct ScramTests {
         #expect(
             String(decoding: asked, as: UTF8.self)
                 == "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096")
-        let answer = client.prove(to: asked)
-        let proof = try #require(answer)
+        let response = client.prove(to: asked)
+        let proof = try #require(response)
         #expect(
             String(decoding: proof, as: UTF8.self)
                 == "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=")

@@ -61,7 +61,7 @@ struct RightsTests {
         }
     }
 
-    @Test func whoMayReadMayKnowThatItIsThere() {
+    @Test func readImpliesDescribe() {
         let rights = Self.rights(Self.rules(AccessRule(.allow, .read, on: ResourcePattern(.topic, "orders"), to: "User:alice")))
         #expect(rights.operations(on: .topic, "orders") == OperationSet(.read, .describe))
         #expect(rights.operations(on: .topic, "order").isEmpty)

@@ -11,7 +11,7 @@ struct QuotaMeterTests {
     }
 
     /// The law that clients rely on: who rests as told uses its quota, neither more nor less, once what it had saved is gone.
-    @Test(arguments: 0..<20) func whoRestsAsToldUsesItsQuota(seed: UInt64) {
+    @Test(arguments: 0..<20) func aClientThatObeysTheThrottleGetsItsQuota(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let (meter, limit) = (QuotaMeter(), Self.limit(1000))
         var now = Instant.origin
@@ -27,7 +27,7 @@ struct QuotaMeterTests {
         #expect((10_000...13_000).contains(first), "seed \(seed): \(first)")
     }
 
-    @Test func whatIsTooMuchIsNotTaken() {
+    @Test func aRejectedChargeUsesNoQuota() {
         let (meter, limit) = (QuotaMeter(), Self.limit(1000))
         let now = Instant.origin
         #expect(meter.take(6000, of: limit, ifSaved: .seconds(6), at: now) == nil)
@@ -40,7 +40,7 @@ struct QuotaMeterTests {
     }
 
     /// Its connections rest side by side.
-    @Test func whoHadToRestIsTold() {
+    @Test func throttledAccountsAreReported() {
         let (meter, limit) = (QuotaMeter(saved: .seconds(2)), Self.limit(1000))
         let now = Instant.origin
         #expect(meter.charge(2000, to: limit, at: now) == .zero && meter.rests.isEmpty)
@@ -83,7 +83,7 @@ struct QuotaMeterTests {
     }
 
     /// Names are the clients': a node must not remember all of them.
-    @Test func whoHasSavedAllIsForgotten() {
+    @Test func anAccountWithItsFullBurstIsForgotten() {
         let meter = QuotaMeter()
         for number in 0..<100_000 {
             _ = meter.charge(1, to: Self.limit(1000, of: "\(number)"), at: .origin + .milliseconds(Int64(number)))

@@ -14,7 +14,7 @@ import Testing
         return disk
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>) func whatWasReplacedSurvivesThePower(seed: UInt64) throws {
+    @Test(arguments: 0..<40 as Range<UInt64>) func aReplacedFileSurvivesAPowerLoss(seed: UInt64) throws {
         let disk = try disk(seed: seed, holding: Self.old)
         try disk.replace("a/file", with: Self.new)
         let next = disk.crash()

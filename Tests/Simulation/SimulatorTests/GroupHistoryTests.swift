@@ -9,7 +9,7 @@ import Testing
     private let first = GroupHistory.Life(client: 1, number: 1)
     private let second = GroupHistory.Life(client: 2, number: 1)
 
-    private func answer(_ generation: Int32, _ member: String, leader: String) -> JoinGroupResponse {
+    private func makeResponse(_ generation: Int32, _ member: String, leader: String) -> JoinGroupResponse {
         .with { ($0.generationId, $0.memberId, $0.leader) = (generation, member, leader) }
     }
 
@@ -17,25 +17,25 @@ import Testing
 
     @Test func aGenerationHasOneLeader() throws {
         let history = history()
-        try history.joined(answer(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
+        try history.joined(makeResponse(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
         #expect(throws: SimulationFailure.self) {
-            try history.joined(answer(1, "b", leader: "b"), life: second, instance: nil, newest: -1)
+            try history.joined(makeResponse(1, "b", leader: "b"), life: second, instance: nil, newest: -1)
         }
     }
 
     @Test func twoClientsAreNotOneMember() throws {
         let history = history()
-        try history.joined(answer(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
+        try history.joined(makeResponse(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
         #expect(throws: SimulationFailure.self) {
-            try history.joined(answer(2, "a", leader: "a"), life: second, instance: nil, newest: 1)
+            try history.joined(makeResponse(2, "a", leader: "a"), life: second, instance: nil, newest: 1)
         }
     }
 
     @Test func generationsDoNotGoBack() throws {
         let history = history()
-        try history.joined(answer(2, "a", leader: "a"), life: first, instance: nil, newest: -1)
+        try history.joined(makeResponse(2, "a", leader: "a"), life: first, instance: nil, newest: -1)
         #expect(throws: SimulationFailure.self) {
-            try history.joined(answer(1, "b", leader: "a"), life: second, instance: nil, newest: history.newest)
+            try history.joined(makeResponse(1, "b", leader: "a"), life: second, instance: nil, newest: history.newest)
         }
     }
 
@@ -50,9 +50,9 @@ import Testing
 
     @Test func aCommitOfAnOldGenerationMustNotSucceed() throws {
         let history = history()
-        try history.joined(answer(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
+        try history.joined(makeResponse(1, "a", leader: "a"), life: first, instance: nil, newest: -1)
         let early = history.beginCommit([], generation: 1, member: "a", at: 1)
-        try history.joined(answer(2, "a", leader: "a"), life: first, instance: nil, newest: 1)
+        try history.joined(makeResponse(2, "a", leader: "a"), life: first, instance: nil, newest: 1)
         let late = history.beginCommit([], generation: 1, member: "a", at: 2)
         // Asked for before anybody was told: either answer is right.
         try history.answered(early, .none, at: 3)
@@ -82,7 +82,7 @@ import Testing
         #expect(throws: SimulationFailure.self) { try describe("Empty", [], ByteBuffer()) }
     }
 
-    @Test func whoLeftDoesNotCommit() throws {
+    @Test func aMemberThatLeftDoesNotCommit() throws {
         let history = history()
         history.left("a")
         let commit = history.beginCommit([], generation: 1, member: "a", at: 1)

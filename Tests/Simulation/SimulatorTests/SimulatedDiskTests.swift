@@ -16,7 +16,7 @@ import Testing
         return bytes
     }
 
-    @Test(arguments: 0..<50 as Range<UInt64>) func whatWasSyncedSurvivesACrash(seed: UInt64) throws {
+    @Test(arguments: 0..<50 as Range<UInt64>) func syncedDataSurvivesACrash(seed: UInt64) throws {
         let disk = SimulatedDisk(seed: seed)
         try disk.createDirectory("a/b")
         let file = try disk.open("a/b/file", .create)
@@ -46,7 +46,7 @@ import Testing
         #expect(try contents(disk, "file") == [0, 1, 4, 0])
     }
 
-    @Test func whatWasNotSyncedIsLostKeptAndTornAsTheSeedHasIt() throws {
+    @Test func unsyncedDataIsLostKeptOrTornByTheSeed() throws {
         var sizes: Set<Int> = []
         var holes = 0
         for seed in 0..<200 as Range<UInt64> {
@@ -88,7 +88,7 @@ import Testing
         #expect(try next.list("from").count + next.list("to").count == 1)
     }
 
-    @Test func whatAFailedSyncLostIsNeverWrittenByALaterOne() throws {
+    @Test func dataLostByAFailedSyncIsNeverWrittenByALaterOne() throws {
         var lost = 0
         for seed in 0..<50 as Range<UInt64> {
             let disk = SimulatedDisk(seed: seed)

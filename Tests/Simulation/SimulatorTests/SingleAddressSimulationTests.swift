@@ -15,6 +15,6 @@ import Testing
         defer { world.end() }
         try world.live()
         #expect(world.profile.traffic.transactors > 0 || world.coverage[.partitionHandedOver] != nil)
-        #expect(world.answerCount > 100)
+        #expect(world.responseCount > 100)
     }
 }

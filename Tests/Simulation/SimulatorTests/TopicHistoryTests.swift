@@ -11,20 +11,20 @@ import Testing
         return history
     }
 
-    @Test func whatIsAskedAfterAChangeSeesIt() throws {
+    @Test func aRequestAfterAChangeSeesIt() throws {
         let history = madeAt10()
         try history.told("t", exists: true, by: 0, invoked: 11)
         #expect(throws: SimulationFailure.self) { try history.told("t", exists: false, by: 0, invoked: 11) }
     }
 
-    @Test func whatIsAskedDuringAChangeSeesEitherState() throws {
+    @Test func aRequestDuringAChangeSeesEitherState() throws {
         let history = madeAt10()
         for exists in [true, false] { try history.told("t", exists: exists, by: 0, invoked: 9) }
         history.begins("t", exists: false, at: 20)
         for exists in [true, false] { try history.told("t", exists: exists, by: 0, invoked: 30) }
     }
 
-    @Test func whatWasRefusedNeverHappened() throws {
+    @Test func aRejectedChangeHasNoEffect() throws {
         let history = madeAt10()
         history.begins("t", exists: false, at: 20)
         history.settles("t", changed: false, at: 25)

@@ -8,7 +8,7 @@ import Testing
     @Test(arguments: 1...4 as ClosedRange<UInt64>)
     func noWorldOutlivesItsEndAndNoDiskKeepsItsFiles(seed: UInt64) throws {
         weak var gone: SimulatedWorld?
-        var lives: [SimulatedNode.EndedLife] = []
+        var lives: [SimulatedNode.EndedIncarnation] = []
         do {
             let world = SimulatedWorld(seed: seed)
             try world.live()

@@ -124,7 +124,7 @@ struct ConfigTests {
     }
 
     @Test("a setting that Kafka does not list is told where it is set, and counts everywhere")
-    func toldWhenSet() throws {
+    func anUnlistedSettingIsDescribedOnlyWhereItIsSet() throws {
         let (name, node) = ("max.decompressed.message.bytes", NodeID(1))
         var image = MetadataImage()
         // Of a topic, and of the node.

@@ -65,7 +65,7 @@ struct DelegationTests {
     }
 
     @Test("when somebody else comes first it is decided anew, on what is there now")
-    mutating func decidesAnew() throws {
+    mutating func anOvertakenOperationIsDecidedAgain() throws {
         var seen: [Int] = []
         let outcome = ask { image in
             seen.append(image.nodes.count)

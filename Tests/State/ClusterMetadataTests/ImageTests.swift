@@ -9,7 +9,7 @@ import Testing
 struct ImageTests {
     @Test("an image, its checkpoint and the replay of its log are the same bytes", arguments: 0..<40)
     func imageIsItsLog(seed: UInt64) throws {
-        var life = RandomLife(seed: seed)
+        var life = RandomOperations(seed: seed)
         var log: [ByteBuffer] = []
         var restored = MetadataImage()
         for step in 0..<200 {
@@ -31,7 +31,7 @@ struct ImageTests {
 
     @Test("a delta tells exactly the groups that came and went", arguments: 0..<40)
     func deltaIsTheDifference(seed: UInt64) {
-        var life = RandomLife(seed: seed)
+        var life = RandomOperations(seed: seed)
         func groups(_ image: MetadataImage) -> Set<RaftGroupID> { Set(image.topics.values.flatMap { $0.partitions.map(\.group) }) }
         for _ in 0..<60 {
             let before = groups(life.image)
@@ -51,7 +51,7 @@ struct ImageTests {
 
     @Test("a group's number is never given out twice", arguments: 0..<20)
     func groupsAreNew(seed: UInt64) {
-        var life = RandomLife(seed: seed)
+        var life = RandomOperations(seed: seed)
         var seen: Set<RaftGroupID> = []
         for _ in 0..<200 {
             for command in life.next() {
@@ -65,7 +65,7 @@ struct ImageTests {
 
     @Test("cut or foreign bytes are an error, never a trap", arguments: 0..<5)
     func hostileBytes(seed: UInt64) {
-        var life = RandomLife(seed: seed)
+        var life = RandomOperations(seed: seed)
         for _ in 0..<40 {
             for command in life.next() {
                 let bytes = command.encoded(at: FeatureLevel.known.upperBound)

@@ -14,8 +14,8 @@ struct UserOperationTests {
         return image
     }
 
-    private static func rule(_ change: (inout WantedRule) -> Void = { _ in }) -> WantedRule {
-        var rule = WantedRule(
+    private static func rule(_ change: (inout RequestedAcl) -> Void = { _ in }) -> RequestedAcl {
+        var rule = RequestedAcl(
             resourceType: 2, resourceName: "orders", patternType: 3, principal: "User:alice", host: "*", operation: 3, permission: 3)
         change(&rule)
         return rule
@@ -26,18 +26,18 @@ struct UserOperationTests {
         let made = image.createRules([Self.rule(), Self.rule(), Self.rule { $0.patternType = 4 }])
         #expect(made.value.allSatisfy { $0 == nil })
         made.commands.forEach { image.replay($0) }
-        #expect(image.rules.count == 2)
+        #expect(image.acls.count == 2)
         #expect(image.createRules([Self.rule()]).commands.isEmpty)
         var filter = RuleFilter()
         (filter.name, filter.names) = (Name("orders"), .prefixed)
         let removed = image.deleteRules([filter, filter])
         #expect(removed.value.map(\.count) == [1, 1])
         removed.commands.forEach { image.replay($0) }
-        #expect(image.rules.inOrder.map(\.resource.isPrefix) == [false])
+        #expect(image.acls.inOrder.map(\.resource.isPrefix) == [false])
     }
 
     @Test func aRuleThatSaysNothingIsRefusedByItself() {
-        let wrong: [WantedRule] = [
+        let wrong: [RequestedAcl] = [
             Self.rule { $0.resourceType = 1 }, Self.rule { $0.patternType = 2 }, Self.rule { $0.operation = 99 },
             Self.rule { $0.permission = 1 }, Self.rule { $0.principal = "alice" }, Self.rule { $0.resourceName = "" },
             Self.rule { ($0.resourceType, $0.resourceName) = (4, "orders") }, Self.rule { $0.host = String(repeating: "h", count: 5000) },
@@ -74,7 +74,7 @@ struct UserOperationTests {
             expires: time(issued + 100), expiresAtLatest: time(issued + 1000), fingerprint: Array(id.utf8), credentials: [:])
     }
 
-    @Test func aTokenLastsAsLongAsWhoMayProlongItLikes() throws {
+    @Test func aTokenLastsAsLongAsItsRenewersChoose() throws {
         var image = Self.image()
         for command in image.createToken(Self.token("a")).commands { image.replay(command) }
         func change(_ who: String, at now: Int64, to end: Int64?, _ id: String = "a") -> Result<Int64, OperationError> {

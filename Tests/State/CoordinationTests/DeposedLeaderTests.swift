@@ -14,8 +14,8 @@ import Testing
         new.shard.submit { $0.add(1, to: "a", reply: written.reply, &$1) }
         cluster.settle()
         #expect(written.values == [1] && old.shard.isLeading)
-        for (node, answers) in [(old, stale), (new, current)] {
-            node.shard.submit { registers, decision in decision.answer(answers.reply, registers.image.values["a", default: 0]) }
+        for (node, responses) in [(old, stale), (new, current)] {
+            node.shard.submit { registers, decision in decision.respond(responses.reply, registers.image.values["a", default: 0]) }
         }
         old.isCut = false
         cluster.advance(by: .seconds(1))

@@ -62,13 +62,13 @@ import Testing
         limits.raft.uncommittedBytesMax = 200
         let cluster = try ShardCluster(1, limits: limits)
         let leader = try #require(cluster.elect())
-        let answers = ShardTests.Answers()
+        let responses = ShardTests.Answers()
         leader.shard.submit { $0.add(1, to: "a", reply: { _ in }, &$1) }
         leader.shard.submit { registers, decision in
-            registers.add(1, to: String(repeating: "x", count: 300), reply: answers.reply, &decision)
+            registers.add(1, to: String(repeating: "x", count: 300), reply: responses.reply, &decision)
             decision.emit("marker")
         }
         cluster.settle()
-        #expect(answers.errors == [.overloaded] && leader.shard.logic.performed.isEmpty)
+        #expect(responses.errors == [.overloaded] && leader.shard.logic.performed.isEmpty)
     }
 }

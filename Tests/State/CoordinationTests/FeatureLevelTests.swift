@@ -18,7 +18,7 @@ struct FeatureLevelTests {
         return bytes.getInteger(at: bytes.readerIndex)
     }
 
-    @Test func whatAnOlderReleaseDoesNotKnowIsNeitherLoggedNorSentBeforeTheClusterHasTheLevel() throws {
+    @Test func newFormatsAreNeitherLoggedNorSentBelowTheirFeatureLevel() throws {
         let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
         add(1, at: leader)

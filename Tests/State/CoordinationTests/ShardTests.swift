@@ -13,28 +13,28 @@ import Testing
         var errors: [CoordinatorError] { all.compactMap { if case .failure(let error) = $0 { error } else { nil } } }
     }
 
-    private func add(_ amount: Int64, to name: String = "a", at node: ShardCluster.Node, _ answers: Answers, onFullDisk: Bool = true) {
-        node.shard.perform(onFullDisk: onFullDisk, reply: answers.reply) { $0.add(amount, to: name, reply: answers.reply, &$1) }
+    private func add(_ amount: Int64, to name: String = "a", at node: ShardCluster.Node, _ responses: Answers, onFullDisk: Bool = true) {
+        node.shard.perform(onFullDisk: onFullDisk, reply: responses.reply) { $0.add(amount, to: name, reply: responses.reply, &$1) }
     }
 
-    private func get(_ name: String = "a", at node: ShardCluster.Node, _ answers: Answers) {
-        node.shard.perform(onFullDisk: true, reply: answers.reply) { $0.get(name, reply: answers.reply, &$1) }
+    private func get(_ name: String = "a", at node: ShardCluster.Node, _ responses: Answers) {
+        node.shard.perform(onFullDisk: true, reply: responses.reply) { $0.get(name, reply: responses.reply, &$1) }
     }
 
     @Test func anAnswerWaitsForTheCommitOfAllThatItSaw() throws {
         let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
-        let answers = Answers()
-        add(2, at: leader, answers)
-        add(3, at: leader, answers)
+        let responses = Answers()
+        add(2, at: leader, responses)
+        add(3, at: leader, responses)
         // A read sees both, and has nothing of its own to wait for.
-        get(at: leader, answers)
+        get(at: leader, responses)
         cluster.turn()
-        #expect(answers.all.isEmpty)
+        #expect(responses.all.isEmpty)
         #expect(leader.shard.logic.image.values == ["a": 5])
         #expect(leader.shard.image.values.isEmpty)
         cluster.settle()
-        #expect(answers.values == [2, 5, 5])
+        #expect(responses.values == [2, 5, 5])
         #expect(leader.shard.image == leader.shard.logic.image)
         #expect(leader.shard.proposedCount == 0)
     }
@@ -42,10 +42,10 @@ import Testing
     @Test func followersHaveTheImageBeforeTheyAreElected() throws {
         let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
-        let answers = Answers()
-        for amount in 1...20 { add(Int64(amount), to: "r\(amount % 3)", at: leader, answers) }
+        let responses = Answers()
+        for amount in 1...20 { add(Int64(amount), to: "r\(amount % 3)", at: leader, responses) }
         cluster.settle()
-        #expect(answers.values.count == 20)
+        #expect(responses.values.count == 20)
         cluster.advance(by: .milliseconds(200))
         for node in cluster.nodes { #expect(node.shard.image == leader.shard.image) }
         leader.isCut = true
@@ -57,7 +57,7 @@ import Testing
         #expect(later.values == [Int64((1...20).filter { $0 % 3 == 1 }.reduce(0, +))])
     }
 
-    @Test func whoeverWaitsWhenLeadershipIsLostIsToldOnceThatTheOutcomeIsUnknown() throws {
+    @Test func pendingRequestsGetOneUnknownOutcomeWhenLeadershipIsLost() throws {
         let cluster = try ShardCluster(3)
         let old = try #require(cluster.elect())
         let (proposed, read, parked, late) = (Answers(), Answers(), Answers(), Answers())
@@ -66,10 +66,10 @@ import Testing
         get(at: old, read)
         old.shard.perform(onFullDisk: true, reply: parked.reply) { registers, _ in registers.park(parked.reply) }
         let new = try #require(cluster.elect())
-        let answers = Answers()
-        add(1, at: new, answers)
+        let responses = Answers()
+        add(1, at: new, responses)
         cluster.settle()
-        #expect(answers.values == [1])
+        #expect(responses.values == [1])
         #expect(proposed.all.isEmpty)
         old.isCut = false
         cluster.advance(by: .seconds(1))
@@ -122,7 +122,7 @@ import Testing
         #expect(large.values == Array(1...300), "all of them, once, in order")
     }
 
-    @Test func whatIsCommittedIsAnsweredAlthoughLeadershipIsLostMeanwhile() throws {
+    @Test func aCommittedRequestGetsItsResponseAlthoughLeadershipIsLost() throws {
         let cluster = try ShardCluster(3)
         let old = try #require(cluster.elect())
         let large = Answers()
@@ -165,7 +165,7 @@ import Testing
         #expect(leader.shard.image.values == ["alarm": 1])
     }
 
-    @Test func aStoppingShardAnswersWhoIsParkedAndWhatIsUnderWay() throws {
+    @Test func aStoppingShardRespondsToParkedAndInFlightRequests() throws {
         let cluster = try ShardCluster(1)
         let leader = try #require(cluster.elect())
         let (proposed, parked, late) = (Answers(), Answers(), Answers())
@@ -183,15 +183,15 @@ import Testing
     @Test(arguments: [false, true]) func aRestartBringsTheCommittedImage(isCheckpointed: Bool) throws {
         let cluster = try ShardCluster(1)
         let leader = try #require(cluster.elect())
-        let answers = Answers()
-        for amount in 1...10 { add(Int64(amount), to: "r\(amount)", at: leader, answers) }
+        let responses = Answers()
+        for amount in 1...10 { add(Int64(amount), to: "r\(amount)", at: leader, responses) }
         cluster.settle()
         if isCheckpointed {
             leader.core.checkpoint([ShardCluster.group])
             cluster.settle()
             #expect(leader.core.groupsToCheckpoint.isEmpty)
         }
-        add(1, to: "r1", at: leader, answers)
+        add(1, to: "r1", at: leader, responses)
         cluster.settle()
         let image = leader.shard.image
         try cluster.restart(0)
@@ -205,9 +205,9 @@ import Testing
         let cluster = try ShardCluster(3, mutant: .answerBeforeQuorum)
         let leader = try #require(cluster.elect())
         leader.isCut = true
-        let answers = Answers()
-        add(2, at: leader, answers)
-        #expect(answers.values == [2])
+        let responses = Answers()
+        add(2, at: leader, responses)
+        #expect(responses.values == [2])
         let next = try #require(cluster.elect())
         #expect(next.shard.image.values.isEmpty, "acknowledged, and lost")
     }

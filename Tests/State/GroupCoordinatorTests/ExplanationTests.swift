@@ -19,7 +19,7 @@ struct ExplanationTests {
         return image
     }
 
-    @Test func whatIsExplainedArrivesWhole() throws {
+    @Test func anExplanationRoundTrips() throws {
         let image = image()
         var group = DescribeGroupsResponse.DescribedGroup()
         group.explain(by: image, awaited: nil)
@@ -28,11 +28,11 @@ struct ExplanationTests {
         let read = try #require(try DescribeGroupsResponse.decode(bytes, version: 6).groups.first)
         #expect(read.generation == 2)
         #expect(read.rebalances.count == image.history.count)
-        for (told, fact) in zip(read.rebalances, image.history) {
-            #expect(told.generation == fact.generation && told.begunAtMs == fact.begunAt.milliseconds)
-            #expect(told.joinMs == 20 && told.lastToJoin == "l" && told.members == 4)
-            #expect(told.syncMs == fact.syncMilliseconds ?? -1)
-            let cause = try #require(told.causes.first)
+        for (reported, fact) in zip(read.rebalances, image.history) {
+            #expect(reported.generation == fact.generation && reported.begunAtMs == fact.begunAt.milliseconds)
+            #expect(reported.joinMs == 20 && reported.lastToJoin == "l" && reported.members == 4)
+            #expect(reported.syncMs == fact.syncMilliseconds ?? -1)
+            let cause = try #require(reported.causes.first)
             #expect(cause.kind == Int8(fact.causes[0].kind.rawValue) && cause.memberId == fact.causes[0].member)
             #expect(cause.instanceId == "i" && cause.clientId == "c" && cause.detail == "why" && cause.ms == 7)
         }
@@ -46,7 +46,7 @@ struct ExplanationTests {
         #expect(group.rebalances.dropLast().allSatisfy { $0.generation >= 0 && $0.waitsFor.isEmpty })
     }
 
-    @Test func whoeverDoesNotAskSeesKafkasBytes() throws {
+    @Test func aClientThatRequestsNoExplanationGetsKafkasBytes() throws {
         let plain = DescribeGroupsResponse.with { $0.groups = [.with { $0.groupId = "g" }] }
         // Throttle time, one group: no error, no text, its name, three empty texts, no members, no operations, no tags; no tags.
         let expected: [UInt8] = [0, 0, 0, 0, 2, 0, 0, 0, 2, 0x67, 1, 1, 1, 1, 0x80, 0, 0, 0, 0, 0]

@@ -28,9 +28,9 @@ import Testing
             ($0.groupId, $0.generationIdOrMemberEpoch) = (group, -1)
             $0.topics = [.with { ($0.name, $0.partitions) = ("t", [offset]) }]
         }
-        let (answer, client) = (Answer<OffsetCommitResponse>(), member(of: group, user: user).client)
-        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
-        return answer.value?.topics.first?.partitions.first?.errorCode
+        let (response, client) = (Answer<OffsetCommitResponse>(), member(of: group, user: user).client)
+        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: response.reply, &$1) }
+        return response.value?.topics.first?.partitions.first?.errorCode
     }
 
     /// Repeats a request until it is rejected.
@@ -102,10 +102,10 @@ import Testing
         let client = member(of: "g").client
         var transactions: [GroupTransaction] = []
         let code = fill { number in
-            let (transaction, answer) = (GroupTransaction(producerID: Int64(number), number: 1), Answer<TxnOffsetCommitResponse>())
+            let (transaction, response) = (GroupTransaction(producerID: Int64(number), number: 1), Answer<TxnOffsetCommitResponse>())
             transactions.append(transaction)
-            coordinator.perform { $0.offsets.commit(request, version: 5, in: transaction, from: client, reply: answer.reply, &$1) }
-            return answer.value?.topics.first?.partitions.first?.errorCode
+            coordinator.perform { $0.offsets.commit(request, version: 5, in: transaction, from: client, reply: response.reply, &$1) }
+            return response.value?.topics.first?.partitions.first?.errorCode
         }
         #expect(code == .invalidCommitOffsetSize)
         for transaction in transactions {
@@ -162,9 +162,9 @@ import Testing
         }
         var request = OffsetCommitRequest()
         (request.groupId, request.generationIdOrMemberEpoch, request.topics) = ("g", -1, [topic])
-        let (answer, client) = (Answer<OffsetCommitResponse>(), member(of: "g").client)
-        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: answer.reply, &$1) }
-        return answer.value?.topics.first?.partitions.map(\.errorCode)
+        let (response, client) = (Answer<OffsetCommitResponse>(), member(of: "g").client)
+        coordinator.perform { $0.offsets.commit(request, version: 9, from: client, reply: response.reply, &$1) }
+        return response.value?.topics.first?.partitions.map(\.errorCode)
     }
 
     @Test func onlyThePartitionsThatGrowAreRejected() {

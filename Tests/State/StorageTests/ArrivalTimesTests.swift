@@ -17,7 +17,7 @@ import Testing
         #expect(times.time(below: 5) == 200)
     }
 
-    @Test func theyStayFewAndNeverTellTooEarlyATime() {
+    @Test func entriesStayFewAndNeverGiveTooEarlyATime() {
         var times = ArrivalTimes()
         for offset in 1...10_000 as ClosedRange<Int64> {
             times.note(offset * 10, at: offset)

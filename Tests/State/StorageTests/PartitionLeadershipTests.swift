@@ -18,7 +18,7 @@ import Testing
         #expect(leadership.awaitsEarlier(than: 1, expected: .max, at: .origin))
     }
 
-    @Test func whatLiesBehindIsNoGap() {
+    @Test func anEarlierSequenceIsNoGap() {
         #expect(!Self.leadership(tookOver: .origin).awaitsEarlier(than: 3, expected: 5, at: .origin))
     }
 

@@ -13,7 +13,7 @@ import Testing
         var end: (offset: Int64, commits: Bool)?
     }
 
-    @Test func randomTransactionsAreToldAsAListOfThemSays() throws {
+    @Test func randomTransactionsMatchAListModel() throws {
         for seed in 1...50 as ClosedRange<UInt64> { try run(seed) }
     }
 
@@ -50,8 +50,8 @@ import Testing
             let expected = all.filter {
                 $0.end.map { !$0.commits && $0.offset >= range.lowerBound } ?? false && $0.first < range.upperBound
             }
-            let told = image.transactions.aborted(in: range).map { [$0.producerID, $0.firstOffset] }.sorted { $0[1] < $1[1] }
-            #expect(told == expected.map { [$0.producer, $0.first] }.sorted { $0[1] < $1[1] }, "seed \(seed), \(range)")
+            let reported = image.transactions.aborted(in: range).map { [$0.producerID, $0.firstOffset] }.sorted { $0[1] < $1[1] }
+            #expect(reported == expected.map { [$0.producer, $0.first] }.sorted { $0[1] < $1[1] }, "seed \(seed), \(range)")
         }
         #expect(
             PartitionImage(decoding: image.encoded(at: FeatureLevel(1))) == image,

@@ -7,7 +7,7 @@ import Testing
 
 /// A producer aborts a transaction that has sent nothing yet, while the markers of its previous transaction are being written.
 @Suite struct AbortAfterCommitTests {
-    private final class Responses { var all: [ProducerAnswer] = [] }
+    private final class Responses { var all: [ProducerResult] = [] }
 
     private let host = TestTransactions()
     private let responses = Responses()

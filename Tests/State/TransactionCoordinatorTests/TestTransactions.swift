@@ -151,20 +151,20 @@ final class TestTransactions {
         return box.value
     }
 
-    func initialize(_ name: String = "t", timeout: Int32 = 60_000, as expected: ProducerIdentity? = nil) -> ProducerAnswer? {
+    func initialize(_ name: String = "t", timeout: Int32 = 60_000, as expected: ProducerIdentity? = nil) -> ProducerResult? {
         ask { $0.initialize(name, timeoutMilliseconds: timeout, as: expected, reply: $1, &$2) }
     }
 
     func join(_ producer: ProducerIdentity, _ groups: [UInt64], of name: String = "t") -> ErrorCode {
-        let answer: TransactionAnswer? = ask { $0.join(name, producer, Set(groups.map { RaftGroupID($0) }), reply: $1, &$2) }
-        switch answer {
+        let response: OpenTransactionResult? = ask { $0.join(name, producer, Set(groups.map { RaftGroupID($0) }), reply: $1, &$2) }
+        switch response {
         case nil: return .unknownServerError
         case .success: return .none
         case .failure(let error): return error
         }
     }
 
-    func end(_ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool = false, of name: String = "t") -> ProducerAnswer? {
+    func end(_ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool = false, of name: String = "t") -> ProducerResult? {
         ask { $0.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: $1, &$2) }
     }
 

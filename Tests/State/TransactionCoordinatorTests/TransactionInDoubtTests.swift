@@ -18,7 +18,7 @@ import Testing
         try #require(host.join(second, [5000]) == .none)
         host.changeLeader()
 
-        var verified: Result<TransactionAnswer, CoordinatorError>?
+        var verified: Result<OpenTransactionResult, CoordinatorError>?
         host.perform { $0.participants("t", second, reply: { verified = $0 }, &$1) }
         try #require(try verified?.get().get() == OpenTransaction(number: 2, participants: [RaftGroupID(5000)]))
         host.advance(.seconds(10))

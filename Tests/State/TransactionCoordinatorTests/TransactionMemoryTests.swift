@@ -9,20 +9,20 @@ import Testing
 @Suite struct TransactionMemoryTests {
     private let host = TestTransactions(level: FeatureLevel(10), bytesMax: 64 << 10)
 
-    private func initialize(_ name: String, by user: String) -> ProducerAnswer? {
+    private func initialize(_ name: String, by user: String) -> ProducerResult? {
         host.ask { $0.initialize(name, timeoutMilliseconds: 60_000, as: nil, by: user, reply: $1, &$2) }
     }
 
     private func join(_ name: String, _ producer: ProducerIdentity, partitions: UInt64) -> ErrorCode? {
         let participants = Set((0..<partitions).map { RaftGroupID(5000 + $0) })
-        let answer: TransactionAnswer? = host.ask { $0.join(name, producer, participants, reply: $1, &$2) }
-        guard case .failure(let code)? = answer else { return answer == nil ? nil : ErrorCode.none }
+        let response: OpenTransactionResult? = host.ask { $0.join(name, producer, participants, reply: $1, &$2) }
+        guard case .failure(let code)? = response else { return response == nil ? nil : ErrorCode.none }
         return code
     }
 
     @Test func oneUserGetsHalfAndKeepsUsingItsIDs() throws {
-        let answers = (100..<200).map { initialize("t\($0)", by: "mallory") }
-        #expect(answers.firstIndex(of: .failure(.policyViolation)) == (32 << 10) / 516)
+        let responses = (100..<200).map { initialize("t\($0)", by: "mallory") }
+        #expect(responses.firstIndex(of: .failure(.policyViolation)) == (32 << 10) / 516)
         let producer = try #require(initialize("t100", by: "mallory")).get()
         #expect(join("t100", producer, partitions: 16) == ErrorCode.none)
         #expect(join("t100", producer, partitions: 100) == .policyViolation)

@@ -27,9 +27,9 @@ import Testing
         #expect(host.end(producer(0), commits: !commits) == .failure(.invalidTxnState), "once more the other")
     }
 
-    @Test(arguments: [true, false]) func whoIsWrongIsToldSo(raisesEpoch: Bool) {
+    @Test(arguments: [true, false]) func anInvalidEndRequestGetsTheMatchingError(raisesEpoch: Bool) {
         _ = host.initialize()
-        func end(_ name: String, _ producer: ProducerIdentity) -> ProducerAnswer? {
+        func end(_ name: String, _ producer: ProducerIdentity) -> ProducerResult? {
             host.end(producer, commits: true, raisesEpoch: raisesEpoch, of: name)
         }
         #expect(end("t", producer(0)) == .failure(.invalidTxnState), "without a transaction")
@@ -50,11 +50,11 @@ import Testing
         _ = host.initialize()
         _ = host.join(producer(0), [5000])
         _ = host.end(producer(0), commits: true)
-        var early: [TransactionAnswer] = []
+        var early: [OpenTransactionResult] = []
         let first = producer(0)
         func join() {
             host.perform {
-                $0.join("t", first, [RaftGroupID(7)], reply: { if case .success(let answer) = $0 { early.append(answer) } }, &$1)
+                $0.join("t", first, [RaftGroupID(7)], reply: { if case .success(let response) = $0 { early.append(response) } }, &$1)
             }
         }
         join()
@@ -74,7 +74,7 @@ import Testing
 
     /// The next transaction of a newer client need not wait until a record of it is committed, nor until everybody has written the last
     /// outcome.
-    @Test func whoTookPartInTheLastTransactionTakesPartInTheNext() {
+    @Test func participantsOfTheLastTransactionJoinTheNext() {
         _ = host.initialize()
         #expect(host.join(producer(0), [5000, 7]) == .none)
         #expect(host.end(producer(0), commits: true, raisesEpoch: true) == .success(producer(1)))
@@ -91,7 +91,7 @@ import Testing
         #expect(host.join(producer(2), [7]) == .none && host.phase() == .ongoing)
     }
 
-    @Test func withTheSameEpochNobodyCouldTellTheNextTransactionFromTheLast() {
+    @Test func withTheSameEpochConsecutiveTransactionsAreIndistinguishable() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000])
         _ = host.end(producer(0), commits: true)
@@ -100,7 +100,7 @@ import Testing
         #expect(host.phase() == .ongoing)
     }
 
-    @Test(arguments: [true, false]) func whatMayHaveBegunUnderAnotherLeaderIsFoundOut(hasBegun: Bool) {
+    @Test(arguments: [true, false]) func aNewLeaderDiscoversWhetherATransactionHasBegun(hasBegun: Bool) {
         _ = host.initialize(timeout: 500)
         _ = host.join(producer(0), [5000, 7])
         _ = host.end(producer(0), commits: true, raisesEpoch: true)
@@ -118,7 +118,7 @@ import Testing
         #expect(host.join(producer(1), [5000]) == (hasBegun ? .producerFenced : .none))
     }
 
-    @Test func whatBeganUnderAnotherLeaderIsCommittedEverywhere() {
+    @Test func aTransactionBegunUnderAnotherLeaderIsCommittedEverywhere() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000, 7])
         _ = host.end(producer(0), commits: true, raisesEpoch: true)
@@ -147,7 +147,7 @@ import Testing
         #expect(host.end(producer(2), commits: false, raisesEpoch: true) == .success(producer(3)))
     }
 
-    @Test func whoComesLaterFencesWhoWasThere() {
+    @Test func aNewProducerFencesThePreviousOne() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000])
         #expect(host.initialize() == .failure(.concurrentTransactions), "while the first has an open transaction")
@@ -162,7 +162,7 @@ import Testing
         #expect(host.initialize(as: producer(2)) == .success(producer(3)), "the answer was lost")
     }
 
-    @Test func whatTakesTooLongIsAborted() {
+    @Test func aTransactionThatTimesOutIsAborted() {
         _ = host.initialize(timeout: 500)
         _ = host.join(producer(0), [5000])
         host.advance(.milliseconds(499))
@@ -178,7 +178,7 @@ import Testing
         #expect(host.initialize(as: producer(0)) == .success(producer(1)), "its client goes on")
     }
 
-    @Test func anOutcomeIsToldUntilAllHaveWrittenItAlsoByTheNextLeader() {
+    @Test func markersAreResentUntilAllAreWrittenEvenByTheNextLeader() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000, 5001])
         _ = host.end(producer(0), commits: true)
@@ -193,7 +193,7 @@ import Testing
         #expect(host.phase() == .committed && host.told.count == 3 && host.told.allSatisfy { $0.commits && $0.serial == 1 })
     }
 
-    @Test func anOutcomeThatIsNotCommittedIsToldNobody() {
+    @Test func noMarkerIsSentBeforeTheDecisionIsCommitted() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000])
         host.perform(isLost: true) { logic, decision in

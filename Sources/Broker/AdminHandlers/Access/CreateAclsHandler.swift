@@ -15,7 +15,7 @@ struct CreateAclsHandler: RequestHandler {
 
     static func admit(_ message: inout CreateAclsRequest, for access: Access) -> Admission<CreateAclsResponse> {
         let count = message.creations.count
-        return access.toCluster(.alter) { answer(Array(repeating: ($0, $0.message), count: count)) }
+        return access.toCluster(.alter) { makeResponse(Array(repeating: ($0, $0.message), count: count)) }
     }
 
     func handle(_ message: CreateAclsRequest, _ request: Request) {
@@ -24,14 +24,14 @@ struct CreateAclsHandler: RequestHandler {
         }
         guard isWhole else { return request.connection.close(.server("CreateAcls has an ACL with a field of type 0 (UNKNOWN)")) }
         func refuse(_ code: ErrorCode, _ text: String) {
-            request.respond(Self.answer(Array(repeating: (code, text), count: message.creations.count)))
+            request.respond(Self.makeResponse(Array(repeating: (code, text), count: message.creations.count)))
         }
         guard request.context.take(work: message.creations.count) else {
             return refuse(.policyViolation, ErrorCode.policyViolation.message)
         }
-        if let refusal = accessControl.rulesRefusal { return refuse(refusal, AccessControl.rulesRefusalText) }
+        if let refusal = accessControl.aclError { return refuse(refusal, AccessControl.aclErrorText) }
         let wanted = message.creations.map { rule in
-            WantedRule(
+            RequestedAcl(
                 resourceType: rule.resourceType, resourceName: rule.resourceName, patternType: rule.resourcePatternType,
                 principal: rule.principal, host: rule.host, operation: rule.operation, permission: rule.permissionType)
         }
@@ -41,12 +41,12 @@ struct CreateAclsHandler: RequestHandler {
             switch result {
             case .failure(let error): refuse(ErrorCode(error), ErrorCode(error).message)
             case .success(let outcomes):
-                request.respond(Self.answer(outcomes.map { ($0.map { ErrorCode($0.kind) } ?? .none, $0?.message) }))
+                request.respond(Self.makeResponse(outcomes.map { ($0.map { ErrorCode($0.kind) } ?? .none, $0?.message) }))
             }
         }
     }
 
-    private static func answer(_ outcomes: [(code: ErrorCode, message: String?)]) -> CreateAclsResponse {
+    private static func makeResponse(_ outcomes: [(code: ErrorCode, message: String?)]) -> CreateAclsResponse {
         .with { $0.results = outcomes.map { outcome in .with { ($0.errorCode, $0.errorMessage) = outcome } } }
     }
 }

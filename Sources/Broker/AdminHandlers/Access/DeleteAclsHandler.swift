@@ -30,10 +30,10 @@ struct DeleteAclsHandler: RequestHandler {
         func respond(_ results: [FilterResult]) { request.respond(DeleteAclsResponse.with { $0.filterResults = results }) }
         func refuse(_ code: ErrorCode, _ text: String) { respond(Array(repeating: Self.failure(code, text), count: message.filters.count)) }
         // Each filter is compared with every ACL.
-        guard request.context.take(work: message.filters.count * (1 + cluster.metadata.rules.count / 100)) else {
+        guard request.context.take(work: message.filters.count * (1 + cluster.metadata.acls.count / 100)) else {
             return refuse(.policyViolation, ErrorCode.policyViolation.message)
         }
-        if let refusal = accessControl.rulesRefusal { return refuse(refusal, AccessControl.rulesRefusalText) }
+        if let refusal = accessControl.aclError { return refuse(refusal, AccessControl.aclErrorText) }
         let filters = message.filters.map { filter in
             RuleFilter(
                 type: filter.resourceTypeFilter, name: filter.resourceNameFilter, pattern: filter.patternTypeFilter,
@@ -48,10 +48,10 @@ struct DeleteAclsHandler: RequestHandler {
                 var next = found.makeIterator()
                 respond(
                     filters.map { filter in
-                        guard filter != nil, let rules = next.next() else {
+                        guard filter != nil, let acls = next.next() else {
                             return Self.failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
                         }
-                        return .with { $0.matchingAcls = rules.map(Self.describe) }
+                        return .with { $0.matchingAcls = acls.map(Self.describe) }
                     })
             }
         }

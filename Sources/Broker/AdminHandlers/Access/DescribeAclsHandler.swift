@@ -23,15 +23,15 @@ struct DescribeAclsHandler: RequestHandler {
             return request.connection.close(.server("DescribeAcls has a filter with a field of type 0 (UNKNOWN)"))
         }
         var response = DescribeAclsResponse()
-        if let refusal = accessControl.rulesRefusal {
-            (response.errorCode, response.errorMessage) = (refusal, AccessControl.rulesRefusalText)
+        if let refusal = accessControl.aclError {
+            (response.errorCode, response.errorMessage) = (refusal, AccessControl.aclErrorText)
             return request.respond(response)
         }
         let filter = RuleFilter(
             type: message.resourceTypeFilter, name: message.resourceNameFilter, pattern: message.patternTypeFilter,
             principal: message.principalFilter, host: message.hostFilter, operation: message.operation, permission: message.permissionType)
         var latest: ResourcePattern?
-        for rule in filter.map(cluster.metadata.rules.matching) ?? [] {
+        for rule in filter.map(cluster.metadata.acls.matching) ?? [] {
             if rule.resource != latest {
                 latest = rule.resource
                 response.resources.append(

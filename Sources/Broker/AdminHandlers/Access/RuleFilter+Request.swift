@@ -23,7 +23,7 @@ extension RuleFilter {
 
 extension AccessControl {
     /// A node without an authorizer rejects ACL requests, because an administrator would expect the ACLs to be enforced.
-    var rulesRefusal: ErrorCode? { isEnabled ? nil : .securityDisabled }
+    var aclError: ErrorCode? { isEnabled ? nil : .securityDisabled }
 
-    static let rulesRefusalText = "No Authorizer is configured on the broker: set authorizer.class.name (docs/operate/security.md)"
+    static let aclErrorText = "No Authorizer is configured on the broker: set authorizer.class.name (docs/operate/security.md)"
 }

@@ -81,7 +81,7 @@ struct DescribeClusterHandler: RequestHandler {
     /// up.
     private static let movesMax = 10_000
     /// The most throttled clients that a response lists.
-    private static let restsMax = 1000
+    private static let throttledMax = 1000
 
     /// Adds the node's status for `martlet doctor` and `martlet cluster status`, in fields that Kafka's protocol does not have.
     private func describe(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
@@ -107,7 +107,7 @@ struct DescribeClusterHandler: RequestHandler {
         }
         response.refusalsDropped = Int64(refusals.dropped)
         response.metadataAgeMs = health.metadataAge.milliseconds
-        response.quotaRests = meter.rests.prefix(Self.restsMax).map { rest in
+        response.quotaRests = meter.rests.prefix(Self.throttledMax).map { rest in
             .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
         }
         response.memory = health.memory.shares.map { share in

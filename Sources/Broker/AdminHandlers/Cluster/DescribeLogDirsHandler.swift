@@ -43,7 +43,7 @@ struct DescribeLogDirsHandler: RequestHandler {
     }
 
     /// The requested topics that exist. A null topic list requests all.
-    private func asked(_ message: DescribeLogDirsRequest) -> [LogDirSurvey.Asked] {
+    private func asked(_ message: DescribeLogDirsRequest) -> [LogDirSurvey.Requested] {
         let image = cluster.metadata
         let asked: [(String, Set<Int32>?)] =
             message.topics.map { topics in
@@ -52,7 +52,7 @@ struct DescribeLogDirsHandler: RequestHandler {
                 for topic in topics { indices[topic.topic, default: []].formUnion(topic.partitions) }
                 return indices.inOrder.map { ($0.name, $0.value) }
             } ?? image.topicNamesInOrder.map { ($0, nil) }
-        return asked.compactMap { name, indices in image.topics[name].map { LogDirSurvey.Asked(topic: $0, indices: indices) } }
+        return asked.compactMap { name, indices in image.topics[name].map { LogDirSurvey.Requested(topic: $0, indices: indices) } }
     }
 
     private func respond(_ topics: LogDirSurvey.Topics, _ space: VolumeSpace, _ request: Request) {

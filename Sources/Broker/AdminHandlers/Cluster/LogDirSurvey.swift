@@ -8,7 +8,7 @@ import Storage
 ///
 /// It works through the partitions in slices, so that a node with many of them serves other requests in between.
 final class LogDirSurvey {
-    struct Asked {
+    struct Requested {
         var topic: TopicRecord
         /// Nil for all of the topic's partitions.
         var indices: Set<Int32>?
@@ -27,13 +27,13 @@ final class LogDirSurvey {
     private let partitions: PartitionClient
     private let withCompaction: Bool
     private let done: (Topics) -> Void
-    private var asked: ArraySlice<Asked>
+    private var asked: ArraySlice<Requested>
     /// The next partition of the first topic in `asked`.
     private var nextIndex = 0
     private var topics: Topics = []
 
     init(
-        of asked: [Asked], withCompaction: Bool, runtime: CoreRuntime, localNode: LocalNode, partitions: PartitionClient,
+        of asked: [Requested], withCompaction: Bool, runtime: CoreRuntime, localNode: LocalNode, partitions: PartitionClient,
         done: @escaping (Topics) -> Void
     ) {
         (self.asked, self.withCompaction, self.done) = (asked[...], withCompaction, done)

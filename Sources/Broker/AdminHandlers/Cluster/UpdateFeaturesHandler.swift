@@ -34,13 +34,13 @@ struct UpdateFeaturesHandler: RequestHandler {
         } done: { result in
             switch result {
             case .failure(let error): Self.fail(ErrorCode(error), ErrorCode(error).message, request)
-            case .success(let outcomes): Self.answer(updates.map(\.feature), outcomes, request)
+            case .success(let outcomes): Self.respond(updates.map(\.feature), outcomes, request)
             }
         }
     }
 
     /// If one update fails, the whole request fails without per-feature results.
-    private static func answer(_ features: [String], _ outcomes: [OperationError?], _ request: Request) {
+    private static func respond(_ features: [String], _ outcomes: [OperationError?], _ request: Request) {
         if let error = outcomes.lazy.compactMap({ $0 }).first { return fail(ErrorCode(error.kind), error.message, request) }
         request.respond(
             UpdateFeaturesResponse.with {

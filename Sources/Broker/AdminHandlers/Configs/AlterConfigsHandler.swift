@@ -13,8 +13,8 @@ struct AlterConfigsHandler: RequestHandler {
     let configAlterer: ConfigAlterer
 
     static func admit(_ message: inout AlterConfigsRequest, for access: Access) -> Admission<AlterConfigsResponse> {
-        .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
-            answer.responses += withheld.map { resource, code in
+        .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { response, withheld in
+            response.responses += withheld.map { resource, code in
                 .with {
                     ($0.errorCode, $0.errorMessage) = (code, code.message)
                     ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)

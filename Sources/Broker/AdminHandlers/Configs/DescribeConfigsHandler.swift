@@ -26,8 +26,8 @@ struct DescribeConfigsHandler: RequestHandler {
     }
 
     static func admit(_ message: inout DescribeConfigsRequest, for access: Access) -> Admission<DescribeConfigsResponse> {
-        .without(access.withheld(from: &message.resources, .describeConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
-            answer.results += withheld.map { resource, code in
+        .without(access.withheld(from: &message.resources, .describeConfigs) { ($0.resourceType, $0.resourceName) }) { response, withheld in
+            response.results += withheld.map { resource, code in
                 .with {
                     ($0.errorCode, $0.errorMessage) = (code, code.message)
                     ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)

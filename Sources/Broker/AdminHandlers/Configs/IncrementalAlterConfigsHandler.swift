@@ -13,8 +13,8 @@ struct IncrementalAlterConfigsHandler: RequestHandler {
     let configAlterer: ConfigAlterer
 
     static func admit(_ message: inout IncrementalAlterConfigsRequest, for access: Access) -> Admission<IncrementalAlterConfigsResponse> {
-        .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { answer, withheld in
-            answer.responses += withheld.map { resource, code in
+        .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { response, withheld in
+            response.responses += withheld.map { resource, code in
                 .with {
                     ($0.errorCode, $0.errorMessage) = (code, code.message)
                     ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)

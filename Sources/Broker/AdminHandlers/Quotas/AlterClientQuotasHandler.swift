@@ -27,14 +27,14 @@ struct AlterClientQuotasHandler: RequestHandler {
     static func admit(_ message: inout AlterClientQuotasRequest, for access: Access) -> Admission<AlterClientQuotasResponse> {
         let entries = message.entries
         return access.toCluster(.alterConfigs) { code in
-            answer(entries.map { Outcome(parts: parts($0.entity), code: code, message: code.message) })
+            makeResponse(entries.map { Outcome(parts: parts($0.entity), code: code, message: code.message) })
         }
     }
 
     func handle(_ message: AlterClientQuotasRequest, _ request: Request) {
         guard request.context.take(work: message.entries.reduce(0) { $0 + 1 + $1.ops.count }) else {
             return request.respond(
-                Self.answer(
+                Self.makeResponse(
                     message.entries.map {
                         Outcome(parts: Self.parts($0.entity), code: .policyViolation, message: ErrorCode.policyViolation.message)
                     }))
@@ -53,7 +53,7 @@ struct AlterClientQuotasHandler: RequestHandler {
                     (outcomes[index].code, outcomes[index].message) = (ErrorCode(refusal.kind), refusal.message)
                 }
             }
-            request.respond(Self.answer(outcomes))
+            request.respond(Self.makeResponse(outcomes))
         }
     }
 
@@ -93,7 +93,7 @@ struct AlterClientQuotasHandler: RequestHandler {
         return types.map { type in .with { ($0.entityType, $0.entityName) = (type, names[type] ?? nil) } }
     }
 
-    private static func answer(_ outcomes: [Outcome]) -> AlterClientQuotasResponse {
+    private static func makeResponse(_ outcomes: [Outcome]) -> AlterClientQuotasResponse {
         .with {
             $0.entries = outcomes.map { outcome in
                 .with { ($0.errorCode, $0.errorMessage, $0.entity) = (outcome.code, outcome.message, outcome.parts) }

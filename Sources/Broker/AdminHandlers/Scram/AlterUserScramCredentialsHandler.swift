@@ -32,7 +32,7 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
                         keys: new.storedKey.readableBytes == 0
                             ? nil : (Array(new.storedKey.readableBytesView), Array(new.serverKey.readableBytesView))))
             }
-        func answer(_ results: [(user: String, code: ErrorCode, message: String?)]) {
+        func respond(_ results: [(user: String, code: ErrorCode, message: String?)]) {
             request.respond(
                 AlterUserScramCredentialsResponse.with {
                     $0.results = results.map { result in
@@ -41,16 +41,16 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
                 })
         }
         guard request.context.take(work: changes.count) else {
-            return answer(changes.prefix(1).map { ($0.user, .policyViolation, ErrorCode.policyViolation.message) })
+            return respond(changes.prefix(1).map { ($0.user, .policyViolation, ErrorCode.policyViolation.message) })
         }
         controllerClient.perform { image in
             image.alterCredentials(changes)
         } done: { result in
             switch result {
             case .success(let outcomes):
-                answer(outcomes.map { ($0.user, $0.refusal.map { ErrorCode($0.kind) } ?? .none, $0.refusal?.message) })
+                respond(outcomes.map { ($0.user, $0.refusal.map { ErrorCode($0.kind) } ?? .none, $0.refusal?.message) })
             case .failure(let error):
-                answer(changes.map { ($0.user, ErrorCode(error), ErrorCode(error).message) })
+                respond(changes.map { ($0.user, ErrorCode(error), ErrorCode(error).message) })
             }
         }
     }

@@ -20,8 +20,8 @@ struct CreatePartitionsHandler: RequestHandler {
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout CreatePartitionsRequest, for access: Access) -> Admission<CreatePartitionsResponse> {
-        .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { answer, withheld in
-            answer.results += withheld.map { result($0.name, .topicAuthorizationFailed, nil) }
+        .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { response, withheld in
+            response.results += withheld.map { result($0.name, .topicAuthorizationFailed, nil) }
         }
     }
 

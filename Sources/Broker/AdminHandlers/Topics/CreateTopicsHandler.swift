@@ -43,7 +43,7 @@ struct CreateTopicsHandler: RequestHandler {
                 return true
             }
         }
-        return .without(denied) { answer, denied in answer.topics += denied }
+        return .without(denied) { response, denied in response.topics += denied }
     }
 
     func handle(_ message: CreateTopicsRequest, _ request: Request) {

@@ -24,8 +24,9 @@ struct DeleteTopicsHandler: RequestHandler {
         if access.hasOnCluster(.delete) { return .served }
         let code = ErrorCode.topicAuthorizationFailed
         guard access.request.version >= 6 else {
-            return .without(access.withhold(from: &message.topicNames, .delete, on: .topic, name: \.self)) { answer, withheld in
-                answer.responses += withheld.map { name in .with { ($0.name, $0.errorCode, $0.errorMessage) = (name, code, code.message) } }
+            return .without(access.withhold(from: &message.topicNames, .delete, on: .topic, name: \.self)) { response, withheld in
+                response.responses += withheld.map { name in .with { ($0.name, $0.errorCode, $0.errorMessage) = (name, code, code.message) }
+                }
             }
         }
         let names = access.metadata.topicNames
@@ -33,8 +34,8 @@ struct DeleteTopicsHandler: RequestHandler {
             // `handle` rejects a topic that has both a name and an id, or neither.
             topic.topicId.isZero ? topic.name : topic.name == nil ? names[topic.topicId] : nil
         }
-        return .without(withheld) { answer, withheld in
-            answer.responses += withheld.map { topic in
+        return .without(withheld) { response, withheld in
+            response.responses += withheld.map { topic in
                 .with {
                     $0.name = topic.name ?? names[topic.topicId].flatMap { access.shows(.topic, $0) ? $0 : nil }
                     ($0.topicId, $0.errorCode, $0.errorMessage) = (topic.topicId, code, code.message)
@@ -105,7 +106,7 @@ struct DeleteTopicsHandler: RequestHandler {
         let times = Dictionary(named.map { ($0.selector, 1) }, uniquingKeysWith: +)
         let timesByID = Dictionary(named.compactMap { entry in entry.topic.map { ($0, 1) } }, uniquingKeysWith: +)
         var selectors: [TopicSelector] = []
-        var told: Set<TopicSelector> = []
+        var reported: Set<TopicSelector> = []
         for (selector, topic) in named {
             let isAlone = times[selector] == 1 && topic.map { timesByID[$0] == 1 } ?? true
             guard !isAlone else {
@@ -114,7 +115,7 @@ struct DeleteTopicsHandler: RequestHandler {
             }
             // A duplicate topic gets one result.
             let canonical = topic.map { TopicSelector.id($0) } ?? selector
-            guard told.insert(canonical).inserted else { continue }
+            guard reported.insert(canonical).inserted else { continue }
             let error = OperationError(.invalidRequest, "Duplicate topic name: it, or its id, was already supplied")
             var result = failure(selector, error, .invalidRequest)
             // The topic was given once by name and once by id, so the result has both.

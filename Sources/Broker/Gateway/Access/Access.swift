@@ -103,7 +103,7 @@ package final class AccessControl {
     fileprivate let cluster: ClusterState
     /// nil: every client may do everything.
     private var authorizer: Authorizer?
-    /// The ``MetadataImage/rulesVersion`` for which `authorizer` has its settings.
+    /// The ``MetadataImage/aclsVersion`` for which `authorizer` has its settings.
     private var authorizerVersion: UInt64?
 
     init(localNode: LocalNode, refusals: Refusals, cluster: ClusterState) {
@@ -121,16 +121,16 @@ package final class AccessControl {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
-        if let known = connection.authentication.cachedRights, known.version == metadata.rulesVersion || localNode.mutant == .rightsKept {
+        if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion || localNode.mutant == .rightsKept {
             return known.rights
         }
-        if authorizerVersion != metadata.rulesVersion {
-            (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.rulesVersion)
+        if authorizerVersion != metadata.aclsVersion {
+            (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.aclsVersion)
         }
         // The authorizer is mutated in place, because it caches its results.
         let rights = authorizer?.rights(
-            of: Name("\(connection.principal)"), at: connection.address, by: metadata.rules, version: metadata.rulesVersion)
-        connection.authentication.cachedRights = rights.map { (metadata.rulesVersion, $0) }
+            of: Name("\(connection.principal)"), at: connection.address, by: metadata.acls, version: metadata.aclsVersion)
+        connection.authentication.cachedRights = rights.map { (metadata.aclsVersion, $0) }
         return rights ?? .all
     }
 }

@@ -19,16 +19,16 @@ package enum Admission<Answer: ResponseMessage> {
 }
 
 /// A change that is applied to a response just before it is sent.
-protocol AnswerAddition {
+protocol ResponseAddition {
     func completed<Message: ResponseMessage>(_ message: Message) -> Message
 }
 
-struct AdditionToAnswer<Answer: ResponseMessage>: AnswerAddition {
+struct TypedResponseAddition<Answer: ResponseMessage>: ResponseAddition {
     let add: (inout Answer) -> Void
 
     func completed<Message: ResponseMessage>(_ message: Message) -> Message {
-        guard var answer = message as? Answer else { return message }
-        add(&answer)
-        return answer as? Message ?? message
+        guard var response = message as? Answer else { return message }
+        add(&response)
+        return response as? Message ?? message
     }
 }

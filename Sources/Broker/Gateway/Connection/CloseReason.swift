@@ -75,7 +75,7 @@ package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether responses already written are sent before the socket closes.
-    var sendsPendingAnswers: Bool {
+    var sendsPendingResponses: Bool {
         switch self {
         case .shutdown, .server, .oversizedRequest, .awaitingRecovery, .authentication: true
         case .slowFrame, .noFrameMemory: false

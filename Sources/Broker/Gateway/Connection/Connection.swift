@@ -54,7 +54,7 @@ package final class Connection {
     private var state = State.serving
     private let output: BufferedOutput
     private var splitter = FrameSplitter()
-    private var answers = AnswerQueue()
+    private var responses = ResponseQueue()
     private(set) var memory: ConnectionMemory
     let openedAt: Instant
     /// When the client could begin to send requests. It is earlier than `openedAt` if the connection has waited to be accepted.
@@ -62,7 +62,7 @@ package final class Connection {
     private(set) var lastReceived: Instant
     private var clientID = KnownClientID()
     /// This connection's part of ``CoreConnections/answerBytes``.
-    private var answerBytesCounted = 0
+    private var responseBytesCounted = 0
 
     init(
         id: ConnectionID, remote: String, listener: ListenerName, isForwarded: Bool, coreConnections: CoreConnections,
@@ -111,10 +111,10 @@ package final class Connection {
     var latestClientID: String? { clientID.clientID }
 
     /// Requests started and not yet answered.
-    package var requestsInFlight: Int { answers.count }
+    package var requestsInFlight: Int { responses.count }
 
     /// The responses before this slot have been written.
-    var oldestPendingSlot: AnswerSlot { AnswerSlot(answers.first) }
+    var oldestPendingSlot: ResponseSlot { ResponseSlot(responses.first) }
 
     // MARK: From the socket
 
@@ -150,36 +150,36 @@ package final class Connection {
     // MARK: From the server
 
     /// Queues a response frame, length prefix included. It is sent at the end of a turn, after all earlier responses.
-    package func answer(_ slot: AnswerSlot, _ answer: WireOutput) {
+    package func respond(_ slot: ResponseSlot, _ response: WireOutput) {
         guard isOpen else { return }
-        if answers.isFirst(slot) {
-            memory.give(answers.popWaiting())
-            emit(answer)
+        if responses.isFirst(slot) {
+            memory.give(responses.popWaiting())
+            emit(response)
             leaveInOrder()
         } else {
-            answers.fill(slot, .ready(answer))
-            countAnswers()
+            responses.fill(slot, .ready(response))
+            countResponses()
         }
-        resumeOrCloseAfterAnswer()
+        resumeOrCloseAfterResponse()
     }
 
     /// Marks a request as having no response (Produce with acks=0), so that later responses do not wait for it.
-    package func noAnswer(_ slot: AnswerSlot) {
+    package func noAnswer(_ slot: ResponseSlot) {
         guard isOpen else { return }
-        if answers.isFirst(slot) {
-            memory.give(answers.popWaiting())
+        if responses.isFirst(slot) {
+            memory.give(responses.popWaiting())
             leaveInOrder()
         } else {
-            answers.fill(slot, .silent)
+            responses.fill(slot, .silent)
         }
-        resumeOrCloseAfterAnswer()
+        resumeOrCloseAfterResponse()
     }
 
     /// Closes the connection. The server's `connectionClosed` is called before this returns.
     package func close(_ reason: CloseReason) {
         guard isOpen else { return }
         state = .closed  // First, because the output may call back.
-        output.close(afterSending: reason.sendsPendingAnswers)
+        output.close(afterSending: reason.sendsPendingResponses)
         ended(reason)
     }
 
@@ -190,7 +190,7 @@ package final class Connection {
         output.setReading(false)
         splitter.clear()
         memory.releaseFrame()
-        if answers.count == 0 { close(reason) }
+        if responses.count == 0 { close(reason) }
     }
 
     /// Sends the written responses, and turns reading from the socket on or off. The core calls this at the end of a turn, so pausing and
@@ -232,16 +232,16 @@ extension Connection {
     private func serve(_ frame: ByteBuffer, bytes: Int, at now: Instant) {
         if authentication.login?.takesBareTokens ?? false {
             counters.requests &+= 1
-            return coreConnections.server.serve(token: frame, answers.open(bytes: bytes), of: self)
+            return coreConnections.server.serve(token: frame, responses.open(bytes: bytes), of: self)
         }
         do throws(CloseReason) {
             let head = try RequestHead(frame, for: coreConnections.server, known: &clientID)
             counters.requests &+= 1
-            let slot = answers.open(bytes: bytes)
+            let slot = responses.open(bytes: bytes)
             if !head.isServed, authentication.login?.hasExpired(at: now) ?? false {
                 return close(.server("the client's SASL session had ended"))
             }
-            guard head.isServed else { return answer(slot, coreConnections.unsupportedApiVersions(correlationID: head.correlationID)) }
+            guard head.isServed else { return respond(slot, coreConnections.unsupportedApiVersions(correlationID: head.correlationID)) }
             coreConnections.server.serve(
                 Request(
                     connection: self, slot: slot, apiKey: head.apiKey, version: head.version, correlationID: head.correlationID,
@@ -258,31 +258,31 @@ extension Connection {
 extension Connection {
     /// Writes the responses that were waiting for the one just written.
     private func leaveInOrder() {
-        while let (state, bytes) = answers.popReady() {
+        while let (state, bytes) = responses.popReady() {
             memory.give(bytes)
-            if case .ready(let answer) = state { emit(answer) }
+            if case .ready(let response) = state { emit(response) }
         }
-        countAnswers()
+        countResponses()
     }
 
     /// Reports to the core the memory held by responses that wait for earlier ones.
-    private func countAnswers() {
-        coreConnections.answerBytes += answers.heldBytesInMemory - answerBytesCounted
-        answerBytesCounted = answers.heldBytesInMemory
+    private func countResponses() {
+        coreConnections.answerBytes += responses.heldBytesInMemory - responseBytesCounted
+        responseBytesCounted = responses.heldBytesInMemory
     }
 
-    private func emit(_ answer: WireOutput) {
-        counters.bytesOut &+= UInt64(answer.count)
-        if !isForwarded { coreConnections.traffic.bytesOut &+= UInt64(answer.count) }
-        output.write(answer)
+    private func emit(_ response: WireOutput) {
+        counters.bytesOut &+= UInt64(response.count)
+        if !isForwarded { coreConnections.traffic.bytesOut &+= UInt64(response.count) }
+        output.write(response)
         coreConnections.flushSoon(self)
     }
 
     /// A response may have freed room for further requests, or may have been the last one.
-    private func resumeOrCloseAfterAnswer() {
+    private func resumeOrCloseAfterResponse() {
         switch state {
         case .paused: resumeIfRelieved()
-        case .finishing(let reason): if answers.count == 0 { close(reason) }
+        case .finishing(let reason): if responses.count == 0 { close(reason) }
         case .serving, .closed: break
         }
     }
@@ -297,16 +297,16 @@ extension Connection {
     /// Whether another request may be started.
     private var hasRoom: Bool {
         let limits = coreConnections.limits
-        return !isThrottled && !authentication.isVerifying && output.isWritable && answers.count < limits.requestsInFlightMax
-            && answers.requestBytes < limits.requestBytesInFlightMax && answers.heldBytes < limits.answerBytesMax
+        return !isThrottled && !authentication.isVerifying && output.isWritable && responses.count < limits.requestsInFlightMax
+            && responses.requestBytes < limits.requestBytesInFlightMax && responses.heldBytes < limits.answerBytesMax
             && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty && memory.hasRoom
     }
 
     /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
     private var isRelieved: Bool {
         let limits = coreConnections.limits
-        return !isThrottled && !authentication.isVerifying && output.isWritable && answers.count <= limits.requestsInFlightMax / 2
-            && answers.requestBytes <= limits.requestBytesInFlightMax / 2 && answers.heldBytes <= limits.answerBytesMax / 2
+        return !isThrottled && !authentication.isVerifying && output.isWritable && responses.count <= limits.requestsInFlightMax / 2
+            && responses.requestBytes <= limits.requestBytesInFlightMax / 2 && responses.heldBytes <= limits.answerBytesMax / 2
             && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty
     }
 
@@ -360,9 +360,9 @@ extension Connection {
         if memory.waitsForFrameMemory, quiet > limits.stalledFrameMax { return close(.noFrameMemory) }
         if memory.inspectFrame(isClientsTurn: !isPaused || !output.isWritable) { return close(.slowFrame) }
         if authentication.isPending, now - openedAt > limits.handshakeMax { return close(.authenticationTimeout) }
-        if answers.count == 0 {
+        if responses.count == 0 {
             if let idleMax = limits.idleMax, quiet > idleMax, !isForwarded, !quotas.isThrottled { return close(.idle) }
-            answers.trim()
+            responses.trim()
         }
     }
 
@@ -372,8 +372,8 @@ extension Connection {
         state = .closed
         produces.backlog?.connectionClosed()
         memory.releaseAll()
-        answers.clear()
-        countAnswers()
+        responses.clear()
+        countResponses()
         splitter.clear()
         output.discard()
         coreConnections.ended(self, reason)

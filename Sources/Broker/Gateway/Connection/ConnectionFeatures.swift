@@ -62,7 +62,7 @@ struct ConnectionFetches {
 
     private var state = State.neverFetched
     /// The newest request other than a Fetch.
-    private var newestOtherRequest: AnswerSlot?
+    private var newestOtherRequest: ResponseSlot?
 
     var hasFetched: Bool { state != .neverFetched }
     var isMetadataRefreshDue: Bool { state == .refreshDue }
@@ -71,10 +71,10 @@ struct ConnectionFetches {
         if state == .neverFetched { state = .fetching }
     }
 
-    mutating func noteOtherRequest(in slot: AnswerSlot) { newestOtherRequest = slot }
+    mutating func noteOtherRequest(in slot: ResponseSlot) { newestOtherRequest = slot }
 
     /// Whether a request other than a Fetch waits for the response in `slot` to be sent.
-    func hasOtherRequest(after slot: AnswerSlot) -> Bool { newestOtherRequest.map { $0 > slot } ?? false }
+    func hasOtherRequest(after slot: ResponseSlot) -> Bool { newestOtherRequest.map { $0 > slot } ?? false }
 
     /// Does nothing on a connection that has never fetched.
     mutating func requireMetadataRefresh() {

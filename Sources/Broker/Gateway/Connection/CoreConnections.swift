@@ -77,7 +77,7 @@ package final class CoreConnections {
     }
 
     /// Whether unsent responses fill their memory, so that further responses must send their records from disk.
-    var answersAreFull: Bool { answerBytes > answerBytesMax }
+    var responsesAreFull: Bool { answerBytes > answerBytesMax }
 
     package var connectionCount: Int { all.count }
     /// Without the channels of entry nodes.
@@ -113,7 +113,7 @@ package final class CoreConnections {
     package func connection(_ id: ConnectionID) -> Connection? { byID[id] }
 
     /// Responds to the request that the ticket identifies. Does nothing if its connection has closed.
-    package func answer(_ ticket: RequestTicket, _ answer: WireOutput) { byID[ticket.connection]?.answer(ticket.slot, answer) }
+    package func respond(_ ticket: RequestTicket, _ response: WireOutput) { byID[ticket.connection]?.respond(ticket.slot, response) }
 
     /// Marks the request that the ticket identifies as having no response.
     package func noAnswer(_ ticket: RequestTicket) { byID[ticket.connection]?.noAnswer(ticket.slot) }

@@ -4,12 +4,12 @@ package import NIOCore
 
 /// A request whose header is decoded and whose body is not.
 ///
-/// Its handler must call ``Connection/answer(_:_:)`` or ``Connection/noAnswer(_:)`` exactly once for its slot, in this turn or a later one,
-/// unless the connection closes first.
+/// Its handler must call ``Connection/respond(_:_:)`` or ``Connection/noAnswer(_:)`` exactly once for its slot, in this turn or a later
+/// one, unless the connection closes first.
 package struct Request {
     /// Use it only on the core that serves this request. Other threads use ``ticket``.
     package let connection: Connection
-    package let slot: AnswerSlot
+    package let slot: ResponseSlot
     package let apiKey: ApiKey
     /// Within `server.versions(of: apiKey)`.
     package let version: Int16
@@ -88,13 +88,13 @@ extension Request {
                 connections.report(
                     .oversizedRequests, of: connection, "\(apiKey) names more than limits.connections.request-work-max allows")
             }
-            connection.answer(slot, frame)
+            connection.respond(slot, frame)
         case .failure(let reason): connection.close(.server(reason))
         }
     }
 
     /// Responds with an encoded frame, length prefix and header included.
-    package func respond(frame: WireOutput) { connection.answer(slot, frame) }
+    package func respond(frame: WireOutput) { connection.respond(slot, frame) }
 
     /// Ends the request without a response (Produce with acks=0).
     package func respondNothing() {
@@ -103,12 +103,12 @@ extension Request {
     }
 }
 
-/// Identifies a pending request across cores. To respond, pass it to ``CoreConnections/answer(_:_:)`` on ``ConnectionID/core``.
+/// Identifies a pending request across cores. To respond, pass it to ``CoreConnections/respond(_:_:)`` on ``ConnectionID/core``.
 package struct RequestTicket: Hashable, Sendable {
     package let connection: ConnectionID
-    package let slot: AnswerSlot
+    package let slot: ResponseSlot
 
-    package init(connection: ConnectionID, slot: AnswerSlot) {
+    package init(connection: ConnectionID, slot: ResponseSlot) {
         self.connection = connection
         self.slot = slot
     }

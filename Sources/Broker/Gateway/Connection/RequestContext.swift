@@ -6,7 +6,7 @@ package final class RequestContext {
     package let principal: Principal
     package let listener: ListenerName
     /// Add the authorization errors of a partly denied request to its response.
-    var additions: [any AnswerAddition] = []
+    var additions: [any ResponseAddition] = []
     /// Nil if no quota applies to the client.
     var quotas: ClientQuotas?
     /// The throttle time that the response reports.
@@ -18,14 +18,14 @@ package final class RequestContext {
     var isInDoubt = false
     private let workMax: Int
     private var workLeft: Int
-    private var answerBytesLeft: Int
+    private var responseBytesLeft: Int
 
     init(principal: Principal, listener: ListenerName, limits: ConnectionLimits) {
         self.principal = principal
         self.listener = listener
         workMax = limits.requestWorkMax
         workLeft = workMax
-        answerBytesLeft = limits.requestAnswerBytesMax
+        responseBytesLeft = limits.requestAnswerBytesMax
     }
 
     /// Charges work to the request's budget. Call it before doing the work.
@@ -52,13 +52,13 @@ package final class RequestContext {
     /// Charges a part of the response to the request's budget. Call it before adding that part.
     /// - Returns: false if too little is left. The handler must then return an error in place of that part.
     package func take(answerBytes: Int) -> Bool {
-        guard answerBytes <= answerBytesLeft else { return false }
-        answerBytesLeft -= answerBytes
+        guard answerBytes <= responseBytesLeft else { return false }
+        responseBytesLeft -= answerBytes
         return true
     }
 
     /// The bytes left for the response, as a limit for a part that is collected elsewhere and charged when it arrives.
-    package var answerBytesMax: Int { answerBytesLeft }
+    package var answerBytesMax: Int { responseBytesLeft }
 }
 
 /// The name of a listener in the node's configuration, as Kafka's `listeners` and `advertised.listeners` pair them.

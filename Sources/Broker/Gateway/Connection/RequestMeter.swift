@@ -10,7 +10,7 @@ package struct RequestMeter: Sendable {
     }
 
     /// Requests of one API that arrived in the same read and were answered in the current turn.
-    private struct Answered {
+    private struct CompletedRequests {
         var apiKey: ApiKey
         var receivedAt: Instant
         var count: Int
@@ -19,7 +19,7 @@ package struct RequestMeter: Sendable {
     /// The time from reading a request to the end of the turn that answered it. Indexed by API key.
     private var durations = Array(repeating: DurationHistogram(), count: Int(ApiKey.allCases.map(\.rawValue).max() ?? 0) + 1)
     package private(set) var failures: [Failure: UInt64] = [:]
-    private var answered: [Answered] = []
+    private var answered: [CompletedRequests] = []
 
     /// The APIs that have served a request, in order of key.
     package var byAPI: [(apiKey: ApiKey, durations: DurationHistogram)] {
@@ -33,7 +33,7 @@ package struct RequestMeter: Sendable {
         if let last = answered.indices.last, answered[last].apiKey == apiKey, answered[last].receivedAt == receivedAt {
             answered[last].count += 1
         } else {
-            answered.append(Answered(apiKey: apiKey, receivedAt: receivedAt, count: 1))
+            answered.append(CompletedRequests(apiKey: apiKey, receivedAt: receivedAt, count: 1))
         }
         if !error.isNone { failures[Failure(apiKey: apiKey, error: error), default: 0] += 1 }
     }

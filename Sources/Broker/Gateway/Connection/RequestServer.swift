@@ -8,7 +8,7 @@ package protocol RequestServer: AnyObject {
     func serve(_ request: Request)
 
     /// Like ``serve(_:)``, for a SASL token without a request header, as clients sent it before Kafka 1.0.
-    func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection)
+    func serve(token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection)
 
     /// The supported versions of an API, or nil if it is unsupported. They match the ApiVersions response, and every request is checked.
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>?

@@ -116,8 +116,8 @@ package final class CoordinatorClient: CorePart {
     /// allocate producer ids.
     func onTransactionWithProducerID(
         of name: String, for request: Request, onFullDisk: Bool, until deadline: Instant? = nil,
-        _ operation: @escaping CoordinatorOperation<Transactions, ProducerAnswer>,
-        done: @escaping (Result<ProducerAnswer, CoordinatorError>) -> Void
+        _ operation: @escaping CoordinatorOperation<Transactions, ProducerResult>,
+        done: @escaping (Result<ProducerResult, CoordinatorError>) -> Void
     ) {
         let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
         onTransaction(name, for: request, onFullDisk: onFullDisk, operation) { [unowned self] result in

@@ -6,10 +6,10 @@ final class GroupFanOut<Answer> {
     private let ask: (Int, @escaping (Answer) -> Void) -> Void
     private let refusal: (Int) -> Answer
     private let done: ([Answer]) -> Void
-    private var answers: [Answer?]
+    private var responses: [Answer?]
     private var next = 0
     private var open = 0
-    private var isAsking = false
+    private var isRequesting = false
     /// Set when a result has exceeded the budget. No further query starts.
     private var isFull = false
     /// The limit for concurrent queries. It grows with each result, as long as that many of the largest result so far fit the budget.
@@ -28,48 +28,48 @@ final class GroupFanOut<Answer> {
         ask: @escaping (Int, @escaping (Answer) -> Void) -> Void, done: @escaping ([Answer]) -> Void
     ) {
         context = request.context
-        answers = Array(repeating: nil, count: count)
+        responses = Array(repeating: nil, count: count)
         (self.bytes, self.refusal, self.ask, self.done) = (bytes, refusal, ask, done)
     }
 
     func begin() {
         // `ask` may complete synchronously and call this again. Let the outer loop continue instead of recursing.
-        guard !isAsking else { return }
-        isAsking = true
-        while next < answers.count, open < openMax {
+        guard !isRequesting else { return }
+        isRequesting = true
+        while next < responses.count, open < openMax {
             let position = next
             next += 1
             guard !isFull, context.take(work: 1) else {
-                answers[position] = refusal(position)
+                responses[position] = refusal(position)
                 continue
             }
             open += 1
-            ask(position) { [self] answer in
-                set(position, answer)
+            ask(position) { [self] response in
+                set(position, response)
                 begin()
             }
         }
-        isAsking = false
-        if next == answers.count, open == 0 { finish() }
+        isRequesting = false
+        if next == responses.count, open == 0 { finish() }
     }
 
-    private func set(_ position: Int, _ answer: Answer) {
+    private func set(_ position: Int, _ response: Answer) {
         open -= 1
-        let size = bytes(answer)
+        let size = bytes(response)
         largest = max(largest, size)
         if context.take(answerBytes: size) {
-            answers[position] = answer
+            responses[position] = response
         } else {
             isFull = true
-            answers[position] = refusal(position)
+            responses[position] = refusal(position)
         }
         openMax = max(1, min(openMax + 1, Self.openMaxAtMost, context.answerBytesMax / largest))
     }
 
     private func finish() {
-        let answers = answers.compactMap { $0 }
-        self.answers = []
+        let responses = responses.compactMap { $0 }
+        self.responses = []
         next = 1
-        done(answers)
+        done(responses)
     }
 }

@@ -48,7 +48,7 @@ final class MetadataCatalog: GroupCatalog {
 
     func describable(_ topics: [String], by principal: String, at address: String) -> [String] {
         guard var authorizer = authorization.map({ Authorizer($0) }) else { return topics }
-        let rights = authorizer.rights(of: Name(principal), at: address, by: image.rules, version: image.rulesVersion)
+        let rights = authorizer.rights(of: Name(principal), at: address, by: image.acls, version: image.aclsVersion)
         return topics.filter { rights.allow(.describe, on: .topic, $0) }
     }
 

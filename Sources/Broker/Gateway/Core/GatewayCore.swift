@@ -175,7 +175,7 @@ extension GatewayCore: RequestServer, RequestStarter {
         }
     }
 
-    package func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+    package func serve(token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection) {
         authenticator.serveBareToken(token, slot, of: connection)
     }
 

@@ -10,7 +10,7 @@ package final class LocalNode: Sendable {
     /// The node's static settings (Kafka's names), as given at start.
     package let staticConfigs: [String: String]
     /// The SASL settings of the listeners that use SASL.
-    let logins: [ListenerName: LoginRules]
+    let logins: [ListenerName: SaslSettings]
     /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
     let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
@@ -23,7 +23,7 @@ package final class LocalNode: Sendable {
 
     package init(
         id: NodeID, environment: any NodeEnvironment, limits: Limits, staticConfigs: [String: String],
-        logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
+        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         mutant: Mutant? = nil
     ) {
         (self.id, self.environment, self.limits, self.staticConfigs) = (id, environment, limits, staticConfigs)

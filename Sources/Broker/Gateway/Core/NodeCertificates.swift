@@ -9,7 +9,7 @@ package final class NodeCertificates: Sendable {
 
     ///
     /// - Parameter ends: returns the expiry date for each file. Called on every query.
-    package func areTold(by ends: @escaping @Sendable () -> [String: WallTime]) { source.withLock { $0 = ends } }
+    package func setExpirySource(by ends: @escaping @Sendable () -> [String: WallTime]) { source.withLock { $0 = ends } }
 
     /// The expiry dates of the certificates in use, by file.
     package var ends: [String: WallTime] { source.withLock { $0 }() }

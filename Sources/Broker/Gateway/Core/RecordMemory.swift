@@ -19,20 +19,20 @@ package final class RecordMemory: Sendable {
     }
 
     private let limits: Limits
-    private let told = Mutex<[Int: [Kind: Int]]>([:])
+    private let reported = Mutex<[Int: [Kind: Int]]>([:])
 
     init(_ limits: Limits) { self.limits = limits }
 
     ///
     /// - Parameter bytes: the core's use of each kind. A kind that belongs to the whole node is reported by only one core.
-    package func note(_ bytes: [Kind: Int], ofCore core: Int) { told.withLock { $0[core] = bytes } }
+    package func note(_ bytes: [Kind: Int], ofCore core: Int) { reported.withLock { $0[core] = bytes } }
 
     package var bytesMax: Int { limits.memory.bytesMax }
 
     package var shares: [Share] {
-        let told = told.withLock { $0 }
+        let reported = reported.withLock { $0 }
         return Kind.allCases.map { kind in
-            Share(kind: kind, bytes: told.values.reduce(0) { $0 + ($1[kind] ?? 0) }, bytesMax: bytesMax(of: kind))
+            Share(kind: kind, bytes: reported.values.reduce(0) { $0 + ($1[kind] ?? 0) }, bytesMax: bytesMax(of: kind))
         }
     }
 

@@ -158,7 +158,7 @@ final class DestinationQueues {
             rest = rest.dropFirst(batch.count)
             first.part.request.attempt(batch.map(\.part.position), on: first.node, isRetry: first.part.isRetry) { [self] results in
                 var finished: [Part] = []
-                for (sent, result) in zip(batch, results) { settle(sent.part, in: sent.queue, result, finished: &finished) }
+                for (sent, result) in zip(batch, results) { completePart(sent.part, in: sent.queue, result, finished: &finished) }
                 advance(batch.map(\.queue), isPauseOver: false)
                 for part in finished { part.request.finishPart() }
             }
@@ -185,7 +185,7 @@ final class DestinationQueues {
         if request.connection.isOpen { fences[queue.key] = ResendFence(after: request, at: forwarder.runtime.now) }
     }
 
-    private func settle(_ part: Part, in queue: Queue, _ result: AttemptResult, finished: inout [Part]) {
+    private func completePart(_ part: Part, in queue: Queue, _ result: AttemptResult, finished: inout [Part]) {
         queue.inFlight -= 1
         let isRetried =
             switch result {

@@ -180,7 +180,7 @@ final class LeaderReads {
         _ places: [(index: Int, offset: Int64)], of partitions: FetchedPartitions, from node: NodeID, waitMilliseconds: Int32,
         bytes: ClosedRange<Int>, done: @escaping ([PartitionData?]) -> Void
     ) {
-        let spares = request.connection.coreConnections.answersAreFull || request.connection.requestsInFlight > Self.pipelineMax
+        let spares = request.connection.coreConnections.responsesAreFull || request.connection.requestsInFlight > Self.pipelineMax
         var fetch = FetchRequest()
         (fetch.maxWaitMs, fetch.minBytes, fetch.isolationLevel) = (waitMilliseconds, Int32(bytes.lowerBound), message.isolationLevel)
         fetch.maxBytes = Int32(

@@ -11,7 +11,7 @@ struct ResendFence {
     private static let durationMax: Duration = .seconds(1)
 
     private let connection: Connection
-    private let failed: AnswerSlot
+    private let failed: ResponseSlot
     private var reportedAt: Instant
     private var lastRejection: Instant
 

@@ -44,7 +44,7 @@ struct SettingProblems: ProblemSource {
         let partitions = localNode.limits.metadata.partitionLimit(at: image.featureLevel)
         let tables: [(what: String, count: Int, max: Int, remedy: String)] = [
             ("partitions", image.partitionCount, partitions.count, "delete unused topics, or \(partitions.remedy)"),
-            ("ACLs", image.rules.count, MetadataImage.rulesMax, "delete unused ACLs, or replace them with prefixed ones"),
+            ("ACLs", image.acls.count, MetadataImage.aclsMax, "delete unused ACLs, or replace them with prefixed ones"),
             ("users", image.users.count, MetadataImage.usersMax, "delete unused users"),
             ("quota entities", image.quotas.count, MetadataImage.quotasMax, "delete unused quotas, or replace them with a default"),
             ("delegation tokens", tokens, MetadataImage.tokensMax, "expire unused tokens"),

@@ -78,10 +78,10 @@ final class Authenticator {
             connection.authentication.login = checked.login
             switch checked.step {
             case .success(nil): done(nil)
-            case .success(.answer(let answer)?): done(.success(answer))
-            case .success(.loggedIn(let principal, let answer)?):
+            case .success(.answer(let response)?): done(.success(response))
+            case .success(.loggedIn(let principal, let response)?):
                 connection.principal = principal
-                done(.success(answer))
+                done(.success(response))
             case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
             }
             connection.resumeIfRelieved()
@@ -97,14 +97,14 @@ final class Authenticator {
     }
 
     /// Serves a SASL token that has no request header, as clients sent it before Kafka 1.0.
-    func serveBareToken(_ token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) {
+    func serveBareToken(_ token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection) {
         authenticate(connection, token) { result in
-            guard case .success(let answer) = result else { return connection.close(.authentication("authentication failed")) }
+            guard case .success(let response) = result else { return connection.close(.authentication("authentication failed")) }
             let connections = connection.coreConnections
             connections.writer.beginFrame()
-            connections.writer.raw(ByteBuffer(bytes: answer))
+            connections.writer.raw(ByteBuffer(bytes: response))
             do {
-                connection.answer(slot, try connections.writer.takeFrame())
+                connection.respond(slot, try connections.writer.takeFrame())
             } catch {
                 violated("encoding raw bytes must not fail: \(error)")
             }

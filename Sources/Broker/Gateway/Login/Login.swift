@@ -39,7 +39,7 @@ struct Login: Sendable {
         case loggedIn(Principal, [UInt8])
     }
 
-    let rules: LoginRules
+    let rules: SaslSettings
     private(set) var phase = Phase.begun
     /// The principal of the last successful authentication.
     private var principal: Principal?
@@ -50,7 +50,7 @@ struct Login: Sendable {
     /// The lifetime of the latest session; nil if it is unlimited.
     private(set) var sessionMax: Duration?
 
-    init(_ rules: LoginRules) { self.rules = rules }
+    init(_ rules: SaslSettings) { self.rules = rules }
 
     /// Whether the client has authenticated at least once.
     var hasEnded: Bool { principal != nil }
@@ -138,17 +138,17 @@ struct Login: Sendable {
             }
             phase = .proving(.scram(server), isBare: isBare)
             switch step {
-            case .answer(let answer): return .answer(answer)
-            case .loggedIn(let user, let answer):
+            case .answer(let response): return .answer(response)
+            case .loggedIn(let user, let response):
                 let principal = self.token.map { Principal($0.owner) } ?? Principal(name: user)
-                return .loggedIn(try end(as: principal, within: self.token.map { $0.expires - wallTime }, at: now), answer)
+                return .loggedIn(try end(as: principal, within: self.token.map { $0.expires - wallTime }, at: now), response)
             }
         case .bearer(var server, let tokens):
             self.token = nil
             let step = try server.take(token, tokens, at: wallTime)
             phase = .proving(.bearer(server, tokens), isBare: isBare)
             switch step {
-            case .refused(let answer): return .answer(answer)
+            case .refused(let response): return .answer(response)
             case .loggedIn(let bearer):
                 return .loggedIn(try end(as: Principal(name: bearer.name), within: bearer.until - wallTime, at: now), [])
             }

@@ -48,9 +48,9 @@ package final class QuotaEnforcer {
 
     /// Charges the records of a fetch response.
     /// - Returns: whether they may be sent. If not, the client fetches them again after its throttle time.
-    func takeFetched(_ answers: [FetchedPartitions.PartitionData], for request: Request) -> Bool {
+    func takeFetched(_ responses: [FetchedPartitions.PartitionData], for request: Request) -> Bool {
         guard let limit = request.context.quotas?[.fetchedBytes] else { return true }
-        let bytes = answers.reduce(0) { $0 + ($1.records?.count ?? 0) }
+        let bytes = responses.reduce(0) { $0 + ($1.records?.count ?? 0) }
         guard bytes > 0 else { return true }
         let connection = request.connection
         // Serve a consumer that has waited out its throttle time. Otherwise consumers with small batches would use up the quota before

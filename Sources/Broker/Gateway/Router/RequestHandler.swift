@@ -36,8 +36,8 @@ extension RequestHandler {
         if accessControl.isEnabled {
             switch Self.admit(&message, for: accessControl.access(of: request)) {
             case .served: break
-            case .refused(let answer): return request.respond(answer)
-            case .partly(let add): request.context.additions.append(AdditionToAnswer(add: add))
+            case .refused(let response): return request.respond(response)
+            case .partly(let add): request.context.additions.append(TypedResponseAddition(add: add))
             }
         }
         handle(message, request)

@@ -53,8 +53,8 @@ package final class TransactionJoiner {
         guard let shard = cluster.metadata.transactionShards?.group(for: join.name) else { return done(.failure(.coordinatorNotAvailable)) }
         let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
         leaderWaits.whenLed([shard], within: max(.zero, deadline - runtime.now)) { [unowned self] in
-            let answered: (TransactionNumber?) -> Void = { [unowned self] answer in
-                if let answer { return done(answer) }
+            let answered: (TransactionNumber?) -> Void = { [unowned self] response in
+                if let response { return done(response) }
                 guard runtime.now < deadline else { return done(.failure(.coordinatorNotAvailable)) }
                 _ = runtime.setTimer(at: runtime.now + CoordinatorClient.electionRetry) { [weak self] in
                     self?.enter(join, until: deadline, done: done)
@@ -82,7 +82,7 @@ package final class TransactionJoiner {
             } else {
                 transactions.participants(join.name, join.producer, reply: reply, &decision)
             }
-        } done: { (result: Result<TransactionAnswer, CoordinatorError>) in
+        } done: { (result: Result<OpenTransactionResult, CoordinatorError>) in
             switch result {
             case .failure: done(nil)
             case .success(.failure(let error)): done(.failure(error))
@@ -95,8 +95,8 @@ package final class TransactionJoiner {
     /// Passes a client's join to this node's coordinator. `done` gets the error code for the response.
     func enterLocally(_ join: TransactionJoin, for request: Request, _ done: @escaping (ErrorCode) -> Void) {
         guard cluster.metadata.transactionShards != nil else { return done(.notCoordinator) }
-        enterLocally(join) { answer in
-            switch answer {
+        enterLocally(join) { response in
+            switch response {
             case nil: done(.notCoordinator)
             case .success: done(.none)
             case .failure(let error): done(error.known(to: request))

@@ -97,9 +97,9 @@ final class TransactionalAppends: CorePart {
     }
 
     private func enterForBatches(_ join: TransactionJoin) {
-        transactionJoiner.enter(join) { [unowned self] answer in
+        transactionJoiner.enter(join) { [unowned self] response in
             // Some of the partitions may still be in the transaction, so verify each separately.
-            if case .failure(.invalidTxnState) = answer, join.participants.count > 1 {
+            if case .failure(.invalidTxnState) = response, join.participants.count > 1 {
                 for partition in join.participants {
                     enterForBatches(TransactionJoin(join.name, join.producer, [partition], adds: join.adds))
                 }
@@ -107,15 +107,15 @@ final class TransactionalAppends: CorePart {
             }
             for partition in join.participants {
                 let place = Place(producer: join.producer.id, partition: partition)
-                release(at: place, answer, since: join.producer.epoch)
+                release(at: place, response, since: join.producer.epoch)
             }
         }
     }
 
     /// Appends the waiting batches. Other producers may have used up the partition's room in the meantime.
-    private func release(at place: Place, _ answer: TransactionNumber, since epoch: Int16) {
-        let proceed = { [unowned self] in append(waiting.removeValue(forKey: place) ?? [], at: place, answer, since: epoch) }
-        guard case .success = answer, let first = waiting[place]?.first, engine.isBusy(for: first.batch, in: place.partition),
+    private func release(at place: Place, _ response: TransactionNumber, since epoch: Int16) {
+        let proceed = { [unowned self] in append(waiting.removeValue(forKey: place) ?? [], at: place, response, since: epoch) }
+        guard case .success = response, let first = waiting[place]?.first, engine.isBusy(for: first.batch, in: place.partition),
             queues.enqueue(first.batch, for: place.partition, from: first.client, proceed: proceed)
         else { return proceed() }
     }
@@ -124,9 +124,9 @@ final class TransactionalAppends: CorePart {
     private static let markerWaitMax: Duration = .seconds(1)
 
     ///
-    /// - Parameter answer: the coordinator's result, which applies only to the batches with this producer epoch.
+    /// - Parameter response: the coordinator's result, which applies only to the batches with this producer epoch.
     private func append(
-        _ all: [Waiting], at place: Place, _ answer: TransactionNumber, since epoch: Int16
+        _ all: [Waiting], at place: Place, _ response: TransactionNumber, since epoch: Int16
     ) {
         for (position, next) in all.enumerated() {
             guard next.batch.producerEpoch == epoch else {
@@ -134,7 +134,7 @@ final class TransactionalAppends: CorePart {
                 append(next, to: place.partition)
                 continue
             }
-            switch answer {
+            switch response {
             case .failure(let error): next.done(.failure(.transaction(error)))
             case .success(let number):
                 var batch = next.batch

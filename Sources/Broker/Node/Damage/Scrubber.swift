@@ -68,7 +68,7 @@ final class Scrubber {
         }
         guard let replica = context.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0) }
         let (disk, isTransactions) = (context.environment.disk, context.gateway.transactions[group] != nil)
-        replica.offCore(on: context.environment.backgroundLane) {
+        replica.runOnWorker(on: context.environment.backgroundLane) {
             Self.checkpointFailure(of: group, isTransactions: isTransactions, on: disk)
         } done: { [weak self] failure in
             guard let self else { return }

@@ -22,7 +22,7 @@ struct MajorityWatch {
     private var version: UInt64?
     private var lines: [String] = []
     private var since = Instant.origin
-    private var hasTold = false
+    private var hasReported = false
 
     /// - Returns: what to log now.
     mutating func look(_ image: MetadataImage, _ presence: Presence, at now: Instant) -> [String] {
@@ -32,16 +32,16 @@ struct MajorityWatch {
             if lines != self.lines {
                 if self.lines.isEmpty { since = now }
                 self.lines = lines
-                if !lines.isEmpty { hasTold = false }
+                if !lines.isEmpty { hasReported = false }
             }
         }
         if lines.isEmpty {
-            guard hasTold else { return [] }
-            hasTold = false
+            guard hasReported else { return [] }
+            hasReported = false
             return ["every Raft group has a majority of its nodes again"]
         }
-        guard !hasTold, now - since >= Self.patience else { return [] }
-        hasTold = true
+        guard !hasReported, now - since >= Self.patience else { return [] }
+        hasReported = true
         return lines
     }
 

@@ -195,7 +195,7 @@ struct PeerHandlers: Sendable {
             let reply: Reply<Void> = { if case .success = $0 { respond(true) } else { respond(false) } }
             shard.perform(onFullDisk: true, reply: reply) { transactions, decision in
                 transactions.recoveryFence.abortTransactions(in: Set(call.participants), &decision)
-                decision.answer(reply, ())
+                decision.respond(reply, ())
             }
         }
     }

@@ -7,7 +7,7 @@ import Replication
 struct LaggingReplicaAnnouncer {
     private let sync: SyncTable
     private var lacking: SyncTable.Lacking = [:]
-    private var told: [NodeID: Instant] = [:]
+    private var reported: [NodeID: Instant] = [:]
 
     private static let repeatInterval: Duration = .seconds(10)
 
@@ -25,11 +25,11 @@ struct LaggingReplicaAnnouncer {
     private mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
         if lacking != self.lacking {
             self.lacking = lacking
-            told = [:]
+            reported = [:]
         }
-        told = told.filter { living.contains($0.key) }
-        let due = living.filter { node in told[node].map { now - $0 >= Self.repeatInterval } ?? true }
-        for node in due { told[node] = now }
+        reported = reported.filter { living.contains($0.key) }
+        let due = living.filter { node in reported[node].map { now - $0 >= Self.repeatInterval } ?? true }
+        for node in due { reported[node] = now }
         return due
     }
 }

@@ -10,14 +10,14 @@ import Synchronization
 extension Node {
     /// Collects the cores' reports, in core order. `done` is called on the core that responds last.
     package func report(_ done: @escaping @Sendable ([CoreReport]) -> Void) {
-        let answers = Answers<CoreReport>(count: inboxes.count)
+        let responses = Answers<CoreReport>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
             inbox.post { core in
                 var replication = ReplicationReport(countersOf: core.replication)
                 core.visitGroups { core, groups in
                     replication.count(groups, of: core.replication)
                 } done: { core in
-                    if let all = answers.add(core.report(replication), at: index) { done(all) }
+                    if let all = responses.add(core.report(replication), at: index) { done(all) }
                 }
             }
         }
@@ -25,14 +25,14 @@ extension Node {
 
     /// Every partition that has a replica here, in no order.
     package func partitions(_ done: @escaping @Sendable ([PartitionReport]) -> Void) {
-        let answers = Answers<[[PartitionReport]]>(count: inboxes.count)
+        let responses = Answers<[[PartitionReport]]>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
             inbox.post { core in
                 var slices: [[PartitionReport]] = []
                 core.visitGroups { core, groups in
                     slices.append(groups.compactMap { core.engine.report($0) })
                 } done: { _ in
-                    if let all = answers.add(slices, at: index) { done(Array(all.joined().joined())) }
+                    if let all = responses.add(slices, at: index) { done(Array(all.joined().joined())) }
                 }
             }
         }
@@ -45,9 +45,9 @@ extension Node {
 
     /// Runs a closure on every core, and passes the results to `done` when all have arrived.
     func ask<Answer: Sendable>(_ question: @escaping @Sendable (NodeCore) -> Answer, _ done: @escaping @Sendable ([Answer]) -> Void) {
-        let answers = Answers<Answer>(count: inboxes.count)
+        let responses = Answers<Answer>(count: inboxes.count)
         for (index, inbox) in inboxes.enumerated() {
-            inbox.post { core in if let all = answers.add(question(core), at: index) { done(all) } }
+            inbox.post { core in if let all = responses.add(question(core), at: index) { done(all) } }
         }
     }
 }
@@ -72,9 +72,9 @@ final class Answers<Answer: Sendable>: Sendable {
     init(count: Int) { answers = Mutex(Array(repeating: nil, count: count)) }
 
     /// - Returns: all results if this was the last one; otherwise nil.
-    func add(_ answer: Answer, at index: Int) -> [Answer]? {
+    func add(_ response: Answer, at index: Int) -> [Answer]? {
         answers.withLock { answers in
-            answers[index] = answer
+            answers[index] = response
             return answers.contains { $0 == nil } ? nil : answers.compactMap { $0 }
         }
     }

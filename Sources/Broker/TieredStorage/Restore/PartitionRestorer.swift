@@ -14,7 +14,7 @@ final class PartitionRestorer {
     /// - Parameter done: gets the error, if any. Call this again for as long as the partition is to be restored.
     func run(from store: any ObjectStore, epoch: Int32, done: @escaping (StorageError?) -> Void) {
         let (place, rules, before) = (partition.settings.place, rules, scan.take())
-        partition.replica.offCore(on: partition.environment.retrievalLane) { () -> (RestoreScan?, StorageError?) in
+        partition.replica.runOnWorker(on: partition.environment.retrievalLane) { () -> (RestoreScan?, StorageError?) in
             var scan = before
             do {
                 if scan == nil { scan = try RestoreScan(place, rules, in: store) }

@@ -91,7 +91,7 @@ package final class ArchiveCompactor {
     func runStep(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
         guard let cleaning else { return done() }
         let (topic, logStart) = (partition.settings.archive?.topic ?? ArchivedTopic(), partition.logStart)
-        partition.replica.offCore(on: partition.environment.archivingLane) {
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) {
             Result { try cleaning.step(in: store, topic, logStart: logStart, generation: generation) }.mapError(
                 StorageError.init(ofArchive:))
         } done: { [self] step in

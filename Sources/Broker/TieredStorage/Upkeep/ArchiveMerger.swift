@@ -83,7 +83,7 @@ final class ArchiveMerger {
             return done()
         }
         let (place, topic) = (partition.settings.place, partition.settings.archive?.topic ?? ArchivedTopic())
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> Result<ArchivedSegment?, StorageError> in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<ArchivedSegment?, StorageError> in
             do {
                 return .success(try Self.merge(sources, of: place, topic, epoch: epoch, generation: generation, in: store))
             } catch {

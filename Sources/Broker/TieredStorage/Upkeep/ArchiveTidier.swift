@@ -171,7 +171,7 @@ final class ArchiveTidier {
         // A page may have been written again under the same name.
         let used = names.contains { $0.hasPrefix("manifest/") } ? manifest.written?.outcome.files ?? [] : []
         let wanted = names.filter { !used.contains($0) }
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
             if let failure = fence.failure() { return Dictionary(wanted.map { ($0, failure) }) { first, _ in first } }
             return store.removeEach(wanted)
         } done: { [self] failures in
@@ -187,7 +187,7 @@ final class ArchiveTidier {
         let (place, archive, hasManifest) = (partition.settings.place, partition.archive, manifest.written != nil)
         ledger.beginListing()
         listedAt = partition.environment.clock.now
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
                 let files = hasManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
@@ -229,7 +229,7 @@ final class ArchiveTidier {
     ) {
         let (place, files) = (partition.settings.place, (manifest.written?.outcome.files ?? []).sorted())
         ledger.leaveArchive()
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).filter { name in place.parts(of: name).map { $0.epoch <= epoch } ?? false }
                 let pages = try store.names(PartitionManifest.prefix(of: place)).filter { !files.contains($0) }

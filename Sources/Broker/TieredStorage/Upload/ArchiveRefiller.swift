@@ -121,7 +121,7 @@ final class ArchiveRefiller {
         // The archive may have been compacted further than the local log.
         let spare = partition.settings.compaction == nil && absent.generation == 0 ? 0 : partition.limits.archive.objectBytesMax
         let copy = partition.log.copy(from: from, bytesMax: Int(absent.size) + spare)
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> (Result<ArchivedSegment?, StorageError>, LogCopy) in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> (Result<ArchivedSegment?, StorageError>, LogCopy) in
             var copy = copy
             do {
                 guard let batches = try Self.batches(below: absent.endOffset, in: copy.read()) else { return (.success(nil), copy) }

@@ -93,7 +93,7 @@ final class ArchiveUploads {
         let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? generations.next() : nil
         let upload = Upload(copy, done: done)
         running.append(upload)
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> (Result<ArchiveObject, StorageError>, LogCopy) in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> (Result<ArchiveObject, StorageError>, LogCopy) in
             var copy = copy
             do throws(StorageError) {
                 let object = try Self.object(of: &copy, place, topic, epoch, generation, isCompacted: isCompacted)
@@ -118,7 +118,7 @@ final class ArchiveUploads {
     private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, overwrites: Bool, _ epoch: Int32) {
         (upload.phase, upload.segment) = (.sending, object.segment)
         let mutant = partition.mutant
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> StorageError? in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> StorageError? in
             do throws(ObjectStoreError) {
                 try Self.create(object, in: store, overwrites: overwrites)
                 return nil

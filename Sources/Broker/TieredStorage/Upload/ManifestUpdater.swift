@@ -124,7 +124,7 @@ final class ManifestUpdater {
         let checksPages = now >= nextPageCheck
         let job = makeJob(store, scope, epoch: epoch, checksPages: checksPages)
         (isRunning, lastStart) = (true, now)
-        partition.replica.offCore(on: partition.environment.archivingLane) { () -> JobResult in
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> JobResult in
             do {
                 guard try store.confirm() == scope.ownerEpoch else { throw ObjectStoreError.notOwner("the archive has changed its owner") }
                 return try job()

@@ -17,8 +17,8 @@ final class CommitWorker {
     private var inFlight = 0
     /// Requests to retry.
     private var again: [OffsetCommitRequest] = []
-    private let deadlineAfterLastAnswer: TimeAmount
-    private var lastAnswer = NIODeadline.now()
+    private let deadlineAfterLastResponse: TimeAmount
+    private var lastResponse = NIODeadline.now()
     private var result = CommitResult()
     private let done: EventLoopPromise<CommitResult>
     private var isDone = false
@@ -39,7 +39,7 @@ final class CommitWorker {
             throw .unsupported(.offsetCommit, at: "\(pipe.address)")
         }
         self.version = version
-        deadlineAfterLastAnswer = TimeAmount(options.client.retryTimeout)
+        deadlineAfterLastResponse = TimeAmount(options.client.retryTimeout)
     }
 
     func start() { pump() }
@@ -78,10 +78,10 @@ final class CommitWorker {
     private func send(_ request: OffsetCommitRequest) {
         inFlight += 1
         let sent = NIODeadline.now()
-        pipe.send(request, version: version) { answer in
+        pipe.send(request, version: version) { response in
             self.inFlight -= 1
             let now = NIODeadline.now()
-            self.answered(answer, request, (now - sent).nanoseconds, at: now)
+            self.answered(response, request, (now - sent).nanoseconds, at: now)
         }
     }
 
@@ -93,13 +93,13 @@ final class CommitWorker {
         case .success(let response):
             let code = response.topics.lazy.flatMap(\.partitions).map(\.errorCode).first { !$0.isNone } ?? .none
             if code.isNone {
-                lastAnswer = now
+                lastResponse = now
                 result.commits += 1
                 result.latencies.record(nanoseconds: nanoseconds)
                 return pump()
             }
             result.firstError = result.firstError ?? "\(code.name): \(code.message)"
-            guard code.retriable, now - lastAnswer < deadlineAfterLastAnswer else {
+            guard code.retriable, now - lastResponse < deadlineAfterLastResponse else {
                 result.failed += 1
                 return pump()
             }

@@ -96,11 +96,11 @@ final class ConsumeWorker {
         inFlight += 1
         result.requests += 1
         let sent = NIODeadline.now()
-        pipe.send(request, version: version) { answer in
+        pipe.send(request, version: version) { response in
             self.inFlight -= 1
             for index in members { self.lanes[index].isBusy = false }
             self.result.latencies.record(nanoseconds: (NIODeadline.now() - sent).nanoseconds)
-            self.answered(answer, members)
+            self.answered(response, members)
             self.pump()
         }
     }

@@ -163,9 +163,9 @@ final class Member: BenchMember {
         request.memberId = id
         let sent = NIODeadline.now()
         lastHeartbeat = sent
-        pipe.send(request, version: versions.heartbeat, timeout: group.settings.patience) { answer in
+        pipe.send(request, version: versions.heartbeat, timeout: group.settings.patience) { response in
             self.isBeating = false
-            self.beaten(answer, (NIODeadline.now() - sent).nanoseconds)
+            self.beaten(response, (NIODeadline.now() - sent).nanoseconds)
         }
     }
 
@@ -213,8 +213,8 @@ final class Member: BenchMember {
         identity.memberId = id
         request.members = [identity]
         id = ""
-        pipe.send(request, version: versions.leave, timeout: group.settings.patience) { answer in
-            if case .failure(let error) = answer { self.group.failed(error) }
+        pipe.send(request, version: versions.leave, timeout: group.settings.patience) { response in
+            if case .failure(let error) = response { self.group.failed(error) }
             done()
         }
     }

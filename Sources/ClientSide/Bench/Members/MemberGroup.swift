@@ -31,11 +31,11 @@ final class MemberGroup {
     private var ownership = PartitionOwnership()
     /// The number of generations or epochs seen.
     private(set) var generations = 0
-    var course = RebalanceCourse()
+    var course = RebalanceTimeline()
     /// Called each time a member has synced.
     var memberSynced: (Member) -> Void = { _ in }
     /// Called each time all expected members have synced in one generation.
-    var becameStable: (RebalanceCourse) -> Void = { _ in }
+    var becameStable: (RebalanceTimeline) -> Void = { _ in }
     /// Called when a member has a fatal error.
     var failed: (KafkaClientError) -> Void = { _ in }
 

@@ -51,8 +51,8 @@ final class ProduceWorker {
     private var spare: [Int: [ByteBuffer]] = [:]
     /// Records that the pacer has released, but that no partition can accept yet.
     private var held: (records: Int, due: Int64)?
-    private let deadlineAfterLastAnswer: Duration
-    private var lastAnswer: NIODeadline
+    private let deadlineAfterLastResponse: Duration
+    private var lastResponse: NIODeadline
     private var result = ProduceResult()
     private let done: EventLoopPromise<ProduceResult>
     private var isDone = false
@@ -70,8 +70,8 @@ final class ProduceWorker {
         self.producer = producer ?? ProducerNumber(id: -1, epoch: -1)
         self.transactions = transactions
         lanes = partitions.map { Lane(partition: $0) }
-        deadlineAfterLastAnswer = options.client.retryTimeout
-        lastAnswer = .now()
+        deadlineAfterLastResponse = options.client.retryTimeout
+        lastResponse = .now()
         pacer = Pacer(
             start: Self.now(), total: share, batchRecords: factory.recordsMax, rate: rate,
             linger: Int64(TimeAmount(options.linger).nanoseconds))
@@ -198,15 +198,15 @@ final class ProduceWorker {
         guard options.acks != 0 else {
             return pipe.sendWithoutAnswer(request, version: version) { self.answered(batch, $0.map { .none }) }
         }
-        pipe.send(request, version: version) { answer in
-            self.answered(batch, answer.map { $0.responses.first?.partitionResponses.first?.errorCode ?? .unknownServerError })
+        pipe.send(request, version: version) { response in
+            self.answered(batch, response.map { $0.responses.first?.partitionResponses.first?.errorCode ?? .unknownServerError })
         }
     }
 
-    private func answered(_ batch: Batch, _ answer: Result<ErrorCode, KafkaClientError>) {
+    private func answered(_ batch: Batch, _ response: Result<ErrorCode, KafkaClientError>) {
         inFlight -= 1
         lanes[batch.lane].inFlight -= 1
-        switch answer {
+        switch response {
         case .success(.none), .success(.duplicateSequenceNumber): acknowledged(batch)
         case .success(let code):
             let follows = code == .outOfOrderSequenceNumber && !lanes[batch.lane].again.isEmpty
@@ -222,7 +222,7 @@ final class ProduceWorker {
     }
 
     private func acknowledged(_ batch: Batch) {
-        lastAnswer = .now()
+        lastResponse = .now()
         result.latencies.record(nanoseconds: Self.now() - batch.due)
         result.records += batch.records
         result.bytes += batch.bytes.readableBytes
@@ -245,7 +245,7 @@ final class ProduceWorker {
     }
 
     private func fail(_ records: Int, _ why: String) {
-        lastAnswer = .now()
+        lastResponse = .now()
         result.failedRecords += records
         result.firstError = result.firstError ?? why
     }
@@ -254,15 +254,15 @@ final class ProduceWorker {
     private func watch() {
         links.loop.assumeIsolated().scheduleTask(in: .milliseconds(500)) {
             guard !self.isDone else { return }
-            let idle = NIODeadline.now() - self.lastAnswer
+            let idle = NIODeadline.now() - self.lastResponse
             // With a rate, there may be nothing to send for a long time.
             let owes = self.inFlight > 0 || self.held != nil || self.lanes.contains { !$0.again.isEmpty }
-            if owes, idle > TimeAmount(self.deadlineAfterLastAnswer) {
+            if owes, idle > TimeAmount(self.deadlineAfterLastResponse) {
                 self.result.firstError = self.links.lastFailure?.description ?? self.result.firstError ?? "no responses"
                 self.result.failedRecords += self.pacer.taken - self.result.records - self.result.failedRecords
                 return self.finish()
             }
-            if !owes { self.lastAnswer = .now() }
+            if !owes { self.lastResponse = .now() }
             self.watch()
         }
     }
@@ -288,7 +288,7 @@ final class ProduceWorker {
             result.transactions += 1
             if next != producer { for lane in lanes.indices { lanes[lane].nextSequence = 0 } }
             producer = next
-            lastAnswer = .now()
+            lastResponse = .now()
             pump()
         case .failure(let error):
             // The records since the last commit are lost. Their number is not tracked, so count all records as failed.

@@ -8,7 +8,7 @@ final class RebalanceDriver {
         var coordinator = LatencyHistogram()
         var total = LatencyHistogram()
 
-        mutating func note(_ course: RebalanceCourse) {
+        mutating func note(_ course: RebalanceTimeline) {
             coordinator.record(nanoseconds: course.coordinator.nanoseconds)
             total.record(nanoseconds: course.total.nanoseconds)
         }
@@ -66,9 +66,9 @@ final class RebalanceDriver {
         group.members.last?.join()
     }
 
-    private func begin(expected: Int, _ note: @escaping (RebalanceCourse) -> Void, then next: @escaping () -> Void) {
+    private func begin(expected: Int, _ note: @escaping (RebalanceTimeline) -> Void, then next: @escaping () -> Void) {
         group.expected = expected
-        group.course = RebalanceCourse()
+        group.course = RebalanceTimeline()
         isRebalancing = true
         group.becameStable = { course in
             self.group.becameStable = { _ in }

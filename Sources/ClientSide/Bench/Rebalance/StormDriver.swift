@@ -34,7 +34,7 @@ final class StormDriver {
     }
 
     private func again() {
-        group.course = RebalanceCourse()
+        group.course = RebalanceTimeline()
         group.members.first?.join(changed: true)
     }
 }

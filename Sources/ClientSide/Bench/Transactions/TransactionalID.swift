@@ -29,12 +29,12 @@ struct TransactionalID: Sendable {
         let request = InitProducerIdRequest.with {
             ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (name, 60_000, -1, -1)
         }
-        let (answer, _) = try await insist {
+        let (response, _) = try await insist {
             try await coordinator.send(request)
         } code: {
             $0.errorCode
         }
-        return ProducerNumber(id: answer.producerId, epoch: answer.producerEpoch)
+        return ProducerNumber(id: response.producerId, epoch: response.producerEpoch)
     }
 
     /// Commits the open transaction.
@@ -44,12 +44,12 @@ struct TransactionalID: Sendable {
         let request = EndTxnRequest.with {
             ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (name, producer.id, producer.epoch, true)
         }
-        let (answer, retries) = try await insist {
+        let (response, retries) = try await insist {
             try await coordinator.send(request)
         } code: {
             $0.errorCode
         }
-        return (answer.producerId >= 0 ? ProducerNumber(id: answer.producerId, epoch: answer.producerEpoch) : producer, retries)
+        return (response.producerId >= 0 ? ProducerNumber(id: response.producerId, epoch: response.producerEpoch) : producer, retries)
     }
 
     /// Sends a request, and retries it after retriable error codes for up to `patience`.

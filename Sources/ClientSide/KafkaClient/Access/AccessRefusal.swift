@@ -14,12 +14,12 @@ public struct AccessRefusal: Hashable, Sendable {
     public var isTrial: Bool
 
     /// Returns nil if a newer node reports an operation or a resource type that this client does not know.
-    init?(_ told: DescribeClusterResponse.AccessRefusal) {
-        guard let operation = AccessOperation(rawValue: told.operation), let type = ResourceType(rawValue: told.resourceType) else {
+    init?(_ reported: DescribeClusterResponse.AccessRefusal) {
+        guard let operation = AccessOperation(rawValue: reported.operation), let type = ResourceType(rawValue: reported.resourceType) else {
             return nil
         }
-        (principal, address, self.operation) = (told.principal, told.address, operation)
-        resource = ResourcePattern(type, told.resourceName)
-        (times, last, isTrial) = (Int(told.times), WallTime(milliseconds: told.lastMs), told.isTrial)
+        (principal, address, self.operation) = (reported.principal, reported.address, operation)
+        resource = ResourcePattern(type, reported.resourceName)
+        (times, last, isTrial) = (Int(reported.times), WallTime(milliseconds: reported.lastMs), reported.isTrial)
     }
 }

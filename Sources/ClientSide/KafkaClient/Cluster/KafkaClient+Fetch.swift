@@ -26,7 +26,7 @@ extension KafkaClient {
                 (leader, Self.fetchRequest(view, partitions.map { ($0, offsets[$0] ?? 0) }, wait: wait, bytesMax: bytesMax))
             }
             let timeout = self.options.requestTimeout + wait
-            let answers = await withTaskGroup(of: Result<FetchResponse, KafkaClientError>.self) { group in
+            let responses = await withTaskGroup(of: Result<FetchResponse, KafkaClientError>.self) { group in
                 for (leader, request) in requests {
                     group.addTask {
                         do throws(KafkaClientError) {
@@ -36,11 +36,11 @@ extension KafkaClient {
                         }
                     }
                 }
-                var answers: [Result<FetchResponse, KafkaClientError>] = []
-                for await answer in group { answers.append(answer) }
-                return answers
+                var responses: [Result<FetchResponse, KafkaClientError>] = []
+                for await response in group { responses.append(response) }
+                return responses
             }
-            return try self.collect(answers, topic)
+            return try self.collect(responses, topic)
         }
     }
 
@@ -68,7 +68,7 @@ extension KafkaClient {
     }
 
     private func collect(
-        _ answers: [Result<FetchResponse, KafkaClientError>], _ topic: String
+        _ responses: [Result<FetchResponse, KafkaClientError>], _ topic: String
     ) throws(KafkaClientError) -> [Int32: Result<FetchedRecords, KafkaClientError>] {
         var results: [Int32: Result<FetchedRecords, KafkaClientError>] = [:]
         var retriable: KafkaClientError?
@@ -76,7 +76,7 @@ extension KafkaClient {
             guard error.isRetriable else { throw error }
             retriable = error
         }
-        for answer in answers {
+        for answer in responses {
             switch answer {
             case .failure(let error): try note(error)
             case .success(let response) where !response.errorCode.isNone:

@@ -36,14 +36,14 @@ public enum PipeConnector {
             }
             .flatMap { pipe in
                 let known = loop.makePromise(of: Void.self)
-                askVersions(pipe.value, version: 3, options, known)
+                requestVersions(pipe.value, version: 3, options, known)
                 return known.futureResult.map { pipe }
             }
     }
 
     /// v3 sends the client's software name. A node that is too old for v3 returns an error in the v0 format (KIP-511), and the request is
     /// then repeated in v0.
-    private static func askVersions(
+    private static func requestVersions(
         _ pipe: RequestPipe, version: Int16, _ options: ClientOptions, _ known: EventLoopPromise<Void>
     ) {
         let request = ApiVersionsRequest.with {
@@ -55,7 +55,7 @@ public enum PipeConnector {
             do throws(KafkaClientError) {
                 let body = try result.get()
                 let code = body.getInteger(at: body.readerIndex, as: Int16.self).map(ErrorCode.init)
-                if code == .unsupportedVersion, version > 0 { return askVersions(pipe, version: 0, options, known) }
+                if code == .unsupportedVersion, version > 0 { return requestVersions(pipe, version: 0, options, known) }
                 let response = try RequestPipe.decode(ApiVersionsRequest.self, body, version: version, from: pipe.address).get()
                 guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "\(pipe.address)", detail: nil) }
                 pipe.versions = ServedVersions(response)

@@ -30,7 +30,7 @@ public final class RequestPipe: ChannelInboundHandler {
     public var closed: (() -> Void)?
 
     private let options: ClientOptions
-    private var splitter: AnswerSplitter
+    private var splitter: ResponseSplitter
     private var pending = CircularBuffer<Pending>()
     private var lastCorrelationID: Int32 = 0
     private var context: ChannelHandlerContext?
@@ -47,7 +47,7 @@ public final class RequestPipe: ChannelInboundHandler {
     init(address: BrokerAddress, options: ClientOptions) {
         self.address = address
         self.options = options
-        splitter = AnswerSplitter(answerBytesMax: options.answerBytesMax)
+        splitter = ResponseSplitter(answerBytesMax: options.answerBytesMax)
     }
 
     /// Requests sent and not yet answered.
@@ -188,7 +188,7 @@ public final class RequestPipe: ChannelInboundHandler {
     public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard failure == nil else { return }
         splitter.append(unwrapInboundIn(data))
-        do throws(AnswerSplitter.InvalidLength) {
+        do throws(ResponseSplitter.InvalidLength) {
             while let frame = try splitter.next() {
                 take(frame)
                 if failure != nil { return }

@@ -44,7 +44,7 @@ extension KafkaClient {
         _ request: Request, to target: Target, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {
         let connection = try await connection(to: target)
-        let answer = await withTaskCancellationHandler { () async -> Result<Request.Response, KafkaClientError> in
+        let response = await withTaskCancellationHandler { () async -> Result<Request.Response, KafkaClientError> in
             do throws(KafkaClientError) {
                 return .success(try await send(request, over: connection, newest: nil, timeout: timeout))
             } catch {
@@ -53,7 +53,7 @@ extension KafkaClient {
         } onCancel: {
             connection.close()
         }
-        return try answer.get()
+        return try response.get()
     }
 
     /// Sends one fetch to one leader, without retries.
@@ -76,12 +76,12 @@ extension KafkaClient {
         let response = try await send(
             request, over: try await open(leader), newest: Self.newestFetchWithNames, timeout: options.requestTimeout + Self.fetchWait)
         try Self.check(response.errorCode, "fetch from \(leader)", nil)
-        var answers: [TopicPartition: FetchResponse.PartitionData] = [:]
+        var responses: [TopicPartition: FetchResponse.PartitionData] = [:]
         for topic in response.responses {
-            for partition in topic.partitions { answers[TopicPartition(topic.topic, partition.partitionIndex)] = partition }
+            for partition in topic.partitions { responses[TopicPartition(topic.topic, partition.partitionIndex)] = partition }
         }
         // A throttled client gets an empty response, and must wait for the throttle time (KIP-219).
-        if answers.isEmpty { try await pause(min(.milliseconds(response.throttleTimeMs), options.requestTimeout)) }
-        return answers
+        if responses.isEmpty { try await pause(min(.milliseconds(response.throttleTimeMs), options.requestTimeout)) }
+        return responses
     }
 }

@@ -30,21 +30,22 @@ extension KafkaConsumer {
             fetches[leader] = nil
             nap?.cancel()
         }
-        let answers: Result<[TopicPartition: FetchResponse.PartitionData], KafkaClientError>
+        let responses: Result<[TopicPartition: FetchResponse.PartitionData], KafkaClientError>
         do throws(KafkaClientError) {
-            answers = .success(try await fetcher.fetch(offsets, at: leader, options))
+            responses = .success(try await fetcher.fetch(offsets, at: leader, options))
         } catch {
-            answers = .failure(error)
+            responses = .failure(error)
         }
         if isClosed { return }
         var hasFailed = false
         // After a seek or a rebalance, the response may be for an outdated position.
         for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) where readers[partition]?.fetchOffset == offset {
             do throws(KafkaClientError) {
-                guard let answer = try answers.get()[partition] else { continue }
-                try KafkaClient.check(answer.errorCode, "offset \(offset) of \(partition)", nil)
-                let aborted = options.readsCommitted ? answer.abortedTransactions ?? [] : []
-                try readers[partition]?.read(answer.records?.buffer ?? ByteBuffer(), aborted: aborted, batchBytesMax: options.batchBytesMax)
+                guard let response = try responses.get()[partition] else { continue }
+                try KafkaClient.check(response.errorCode, "offset \(offset) of \(partition)", nil)
+                let aborted = options.readsCommitted ? response.abortedTransactions ?? [] : []
+                try readers[partition]?.read(
+                    response.records?.buffer ?? ByteBuffer(), aborted: aborted, batchBytesMax: options.batchBytesMax)
             } catch {
                 hasFailed = true
                 note(error, of: partition)

@@ -48,7 +48,7 @@ extension RaftGroup {
         if isQuiescent && membership.current.isMember(message.from) { wake() }
         let isLeased = hasLease(against: message.from)
         let grant = message.term > term && !isLeased && last.isAtLeastAsUpToDate(as: votingPosition)
-        belated = message.term > term && isLeased ? Rare(Belated(candidate: message.from, term: message.term, last: last)) : .missing
+        belated = message.term > term && isLeased ? Rare(HeldVote(candidate: message.from, term: message.term, last: last)) : .missing
         // A rejection carries our term, so that a stale candidate learns it.
         send(to: message.from, term: grant ? message.term : term, .preVoteResponse(granted: grant))
         guard !defersToOthers else { return }
@@ -111,7 +111,7 @@ extension RaftGroup {
 }
 
 /// A pre-vote request that was rejected while the leader's lease was valid. It is kept in case the leader turns out to be down.
-struct Belated: Sendable {
+struct HeldVote: Sendable {
     var candidate: VoterID
     var term: Term
     var last: LogPosition

@@ -50,7 +50,7 @@ public struct RaftGroup: Sendable {
     /// Whether the group sleeps, without heartbeats or election timeouts.
     public internal(set) var isQuiescent = false
     var ballots: [Ballot] = []
-    var belated = Rare<Belated>.missing
+    var belated = Rare<HeldVote>.missing
     var leading = Leading()
 
     // Output for the next `takeReady`.

@@ -45,7 +45,7 @@ extension ReplicationCore {
     }
 
     /// Announces leaderships to the nodes that lack the groups' logs. Members learn the leader through Raft once it reaches them.
-    func tellLeaders(at now: Instant) {
+    func announceLeaders(at now: Instant) {
         guard announcements.isDue(at: now) else { return }
         let living = nodes.living
         let isRound = announcements.beginRound(at: now, hasPeers: !living.isEmpty)

@@ -7,45 +7,45 @@ public final class SyncTable: Sendable {
     public typealias Lacking = [RaftGroupID: [NodeID]]
 
     /// The source of a report: one core of one node, which reports on the groups that it leads.
-    private struct Teller: Hashable {
+    private struct ReportSource: Hashable {
         var node: NodeID
         var core: Int
     }
 
     /// A copy of the table at one moment.
     public struct View: Sendable {
-        fileprivate var told: [NodeID: [Lacking]] = [:]
+        fileprivate var reported: [NodeID: [Lacking]] = [:]
 
         /// - Parameter leader: the group's current leader. Reports from other nodes are stale.
         public func lacking(_ group: RaftGroupID, ledBy leader: NodeID) -> [NodeID] {
-            for part in told[leader] ?? [] { if let nodes = part[group] { return nodes } }
+            for part in reported[leader] ?? [] { if let nodes = part[group] { return nodes } }
             return []
         }
 
         /// Whether any node reports a lagging replica of the group, even a former leader.
-        public func mentions(_ group: RaftGroupID) -> Bool { told.values.contains { $0.contains { $0[group] != nil } } }
+        public func mentions(_ group: RaftGroupID) -> Bool { reported.values.contains { $0.contains { $0[group] != nil } } }
 
         /// Counts the under-replicated groups for which `isCounted` is true, according to their current leaders.
         public func count(_ isCounted: (RaftGroupID) -> Bool, ledBy leader: (RaftGroupID) -> NodeID?) -> Int {
-            told.reduce(0) { sum, said in
+            reported.reduce(0) { sum, said in
                 sum + said.value.reduce(0) { $0 + $1.keys.count { isCounted($0) && leader($0) == said.key } }
             }
         }
     }
 
-    private let told = Mutex<[Teller: Lacking]>([:])
+    private let reported = Mutex<[ReportSource: Lacking]>([:])
 
     public init() {}
 
     /// Replaces the same core's previous report.
     public func note(_ lacking: Lacking, from node: NodeID, core: Int) {
-        told.withLock { $0[Teller(node: node, core: core)] = lacking.isEmpty ? nil : lacking }
+        reported.withLock { $0[ReportSource(node: node, core: core)] = lacking.isEmpty ? nil : lacking }
     }
 
     public var view: View {
-        told.withLock { told in
+        reported.withLock { reported in
             var view = View()
-            for (teller, lacking) in told { view.told[teller.node, default: []].append(lacking) }
+            for (teller, lacking) in reported { view.reported[teller.node, default: []].append(lacking) }
             return view
         }
     }

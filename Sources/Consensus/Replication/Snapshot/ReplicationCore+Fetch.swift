@@ -154,7 +154,7 @@ extension ReplicationCore {
         replica.fetch?.due = now + limits.snapshots.answerMax
         nextRequestNumber += 1
         replica.fetch?.asked = nextRequestNumber
-        say(.ask(fetch.request), number: nextRequestNumber, of: replica.group, to: source)
+        sendSnapshotMessage(.ask(fetch.request), number: nextRequestNumber, of: replica.group, to: source)
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {
@@ -168,10 +168,10 @@ extension ReplicationCore {
 
     // MARK: - Responses
 
-    func receive(_ answer: SnapshotMessage.Answer, _ message: SnapshotMessage, for replica: Replica, at now: Instant) {
+    func receive(_ response: SnapshotMessage.Answer, _ message: SnapshotMessage, for replica: Replica, at now: Instant) {
         guard let fetch = replica.fetch, fetch.asked == message.number, fetch.source == message.from else { return }
         replica.fetch?.asked = nil
-        switch (answer, fetch.phase) {
+        switch (response, fetch.phase) {
         case (.head(let mark, let from, let total, let bytes), .head(let head)):
             takeHead(mark, from: from, total: total, bytes, after: head, for: replica, at: now)
         case (.records(let from, let bytes), .records(let intake)):

@@ -8,7 +8,7 @@ extension ReplicationCore {
     func receive(_ message: SnapshotMessage, at now: Instant) {
         guard message.to == voter, let replica = replicas[message.group] else { return }
         switch message.content {
-        case .answer(let answer): receive(answer, message, for: replica, at: now)
+        case .answer(let response): receive(response, message, for: replica, at: now)
         case .ask(let request):
             switch request {
             case .head(let index): reply(head(of: replica, atLeast: index, at: now), to: message)
@@ -20,17 +20,17 @@ extension ReplicationCore {
         }
     }
 
-    func say(_ content: SnapshotMessage.Content, number: UInt64, of group: RaftGroupID, to receiver: VoterID) {
+    func sendSnapshotMessage(_ content: SnapshotMessage.Content, number: UInt64, of group: RaftGroupID, to receiver: VoterID) {
         outbound.add(SnapshotMessage(group: group, from: voter, to: receiver, number: number, content: content))
     }
 
-    private func reply(_ answer: SnapshotMessage.Answer, to request: SnapshotMessage) {
-        switch answer {
+    private func reply(_ response: SnapshotMessage.Answer, to request: SnapshotMessage) {
+        switch response {
         case .head(_, _, _, let bytes), .records(_, let bytes): tally.snapshotBytesSent &+= UInt64(bytes.readableBytes)
         case .gone, .behind: break
         }
-        if case .records(_, let bytes) = answer { throttle.noteServed(bytes.readableBytes, for: request, by: self) }
-        say(.answer(answer), number: request.number, of: request.group, to: request.from)
+        if case .records(_, let bytes) = response { throttle.noteServed(bytes.readableBytes, for: request, by: self) }
+        sendSnapshotMessage(.answer(response), number: request.number, of: request.group, to: request.from)
     }
 
     private func head(of replica: Replica, atLeast index: LogIndex, at now: Instant) -> SnapshotMessage.Answer {
@@ -65,8 +65,8 @@ extension ReplicationCore {
         }
     }
 
-    private func finishRead(_ answer: SnapshotMessage.Answer, to request: SnapshotMessage) {
+    private func finishRead(_ response: SnapshotMessage.Answer, to request: SnapshotMessage) {
         snapshotReads -= 1
-        reply(answer, to: request)
+        reply(response, to: request)
     }
 }

@@ -45,7 +45,7 @@ extension AdminRouter {
             return guarded(.text(.badRequest, "the query has percent escapes that are not valid UTF-8"))
         }
         let work = Task {
-            let response = AdminResponse(await console.answer(call))
+            let response = AdminResponse(await console.respond(call))
             // After cancellation a response already exists, and the event loop may have shut down.
             if !Task.isCancelled { guarded(response) }
         }
@@ -105,8 +105,8 @@ extension AdminResponse {
         return response
     }
 
-    fileprivate init(_ answer: ConsoleAnswer) {
-        switch answer {
+    fileprivate init(_ response: ConsoleResponse) {
+        switch response {
         case .json(let body): self.init(.ok, "application/json", body)
         case .refusal(let status, let cause):
             self = .text(HTTPResponseStatus(statusCode: status), cause)

@@ -3,7 +3,7 @@ package import NIOCore
 /// Handles the console's requests under `/console/api/`. It does its own authentication, because a browser sends the token only once.
 package protocol ConsoleBackend: Sendable {
     /// The task of a GET is cancelled when nobody waits for the answer any more.
-    func answer(_ request: ConsoleRequest) async -> ConsoleAnswer
+    func respond(_ request: ConsoleRequest) async -> ConsoleResponse
 }
 
 /// A request to the console's API that has passed the cross-site checks.
@@ -24,7 +24,7 @@ package struct ConsoleRequest: Sendable {
     package var hasCertificate: Bool
 }
 
-package enum ConsoleAnswer: Sendable {
+package enum ConsoleResponse: Sendable {
     /// Waits for the next event, and returns it as it is sent; nil ends the stream. Cancelled when nobody listens any more.
     package typealias Events = @Sendable () async -> ByteBuffer?
 

@@ -24,7 +24,7 @@ final class AdminConnection: ChannelDuplexHandler {
     private var partial: (request: AdminRequest, head: HTTPRequestHead)?
     /// Pipelined requests that have not been handled yet.
     private var waiting = CircularBuffer<Arrival>()
-    private var isAnswering = false
+    private var isResponding = false
     /// Whether a read was deferred while a request was being handled.
     private var isReadHeldBack = false
     /// Whether the last response is in progress or has been sent.
@@ -33,7 +33,7 @@ final class AdminConnection: ChannelDuplexHandler {
     /// Produces the next event of an event stream.
     private var nextEvent: Task<Void, Never>?
     /// The pending response to a console request.
-    private var consoleAnswer: EventLoopPromise<AdminResponse>?
+    private var consoleResponse: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
     init(_ router: AdminRouter, hasCertificate: Bool) {
@@ -47,7 +47,7 @@ final class AdminConnection: ChannelDuplexHandler {
         deadline?.cancel()
         nextEvent?.cancel()
         // nginx's status for "client closed request". It appears only in the metrics.
-        if let promise = consoleAnswer { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has disconnected")) }
+        if let promise = consoleResponse { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has disconnected")) }
         context.fireChannelInactive()
     }
 
@@ -62,7 +62,7 @@ final class AdminConnection: ChannelDuplexHandler {
             request.authorization = head.headers.first(name: "Authorization")
             request.headers = head.headers
             // The console's short timeout is for idle connections. It must not cut off a slow request body.
-            if isOfConsole, !isAnswering { close(context, in: router.limits.idleMax) }
+            if isOfConsole, !isResponding { close(context, in: router.limits.idleMax) }
             isOfConsole = request.isForConsole
             partial = (request, head)
         case .body(var bytes):
@@ -74,7 +74,7 @@ final class AdminConnection: ChannelDuplexHandler {
             guard let (request, head) = partial else { violated("a request must start with its head") }
             partial = nil
             waiting.append(.request(request, head))
-            answerNext(context)
+            respondToNext(context)
         }
     }
 
@@ -82,30 +82,30 @@ final class AdminConnection: ChannelDuplexHandler {
         guard error is HTTPParserError else { return context.close(promise: nil) }
         guard !isEnding else { return }
         waiting.append(.nonsense)
-        answerNext(context)
+        respondToNext(context)
     }
 
     func read(context: ChannelHandlerContext) {
-        if isAnswering || !waiting.isEmpty { isReadHeldBack = true } else { context.read() }
+        if isResponding || !waiting.isEmpty { isReadHeldBack = true } else { context.read() }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         guard event is ChannelShouldQuiesceEvent else { return context.fireUserInboundEventTriggered(event) }
-        if isAnswering, nextEvent == nil { isEnding = true } else { context.close(promise: nil) }
+        if isResponding, nextEvent == nil { isEnding = true } else { context.close(promise: nil) }
     }
 
     // MARK: - Answers
 
-    private func answerNext(_ context: ChannelHandlerContext) {
-        guard !isAnswering, !isEnding, let next = waiting.popFirst() else { return }
-        isAnswering = true
+    private func respondToNext(_ context: ChannelHandlerContext) {
+        guard !isResponding, !isEnding, let next = waiting.popFirst() else { return }
+        isResponding = true
         router.slots.value.note(.working, of: context.channel)
         deadline?.cancel()
         switch next {
         case .request(let request, let head):
             if !head.isKeepAlive { isEnding = true }
             let promise = request.isForConsole ? context.eventLoop.makePromise(of: AdminResponse.self) : nil
-            consoleAnswer = promise
+            consoleResponse = promise
             router.answer(request, promise: promise).assumeIsolated().whenSuccess { self.send($0, to: head, context) }
         case .nonsense:
             isEnding = true
@@ -115,7 +115,7 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     private func send(_ response: AdminResponse, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
-        consoleAnswer = nil
+        consoleResponse = nil
         guard context.channel.isActive else { return }
         router.slots.value.note(.waiting, of: context.channel)
         // Also time out a client that does not read its response.
@@ -134,7 +134,7 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     private func stream(
-        _ events: @escaping ConsoleAnswer.Events, _ head: HTTPResponseHead, to request: HTTPRequestHead, _ context: ChannelHandlerContext
+        _ events: @escaping ConsoleResponse.Events, _ head: HTTPResponseHead, to request: HTTPRequestHead, _ context: ChannelHandlerContext
     ) {
         guard router.streams.value < router.limits.streamsMax else {
             let cause =
@@ -152,7 +152,7 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     /// Produces an event only after the previous one is written, so that events do not pile up for a slow browser.
-    private func sendNext(of events: @escaping ConsoleAnswer.Events, _ context: ChannelHandlerContext) {
+    private func sendNext(of events: @escaping ConsoleResponse.Events, _ context: ChannelHandlerContext) {
         guard context.channel.isActive else { return }
         close(context, in: router.limits.idleMax)
         let made = context.eventLoop.makePromise(of: ByteBuffer?.self)
@@ -167,7 +167,7 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     private func goOn(_ context: ChannelHandlerContext) {
-        isAnswering = false
+        isResponding = false
         if isEnding {
             // Half-close and let the client close first. Closing with unread input could make the client lose the response.
             context.close(mode: .output, promise: nil)
@@ -177,7 +177,7 @@ final class AdminConnection: ChannelDuplexHandler {
             close(context, in: isOfConsole ? router.limits.consoleIdleMax : router.limits.idleMax)
         }
         // Thousands of requests may be pipelined, so schedule the next one instead of recursing.
-        guard waiting.isEmpty else { return context.eventLoop.assumeIsolated().execute { self.answerNext(context) } }
+        guard waiting.isEmpty else { return context.eventLoop.assumeIsolated().execute { self.respondToNext(context) } }
         guard isReadHeldBack else { return }
         isReadHeldBack = false
         context.read()

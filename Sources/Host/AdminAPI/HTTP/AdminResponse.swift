@@ -10,7 +10,7 @@ struct AdminResponse: Sendable {
     var headers: HTTPHeaders
     var body: ByteBuffer
     /// An event stream that replaces the body. It runs until either side ends it.
-    var events: ConsoleAnswer.Events?
+    var events: ConsoleResponse.Events?
 
     init(_ status: HTTPResponseStatus, _ type: String, _ body: ByteBuffer) {
         self.status = status

@@ -18,14 +18,14 @@ extension AdminRouter {
     /// How long to wait for this node's cores. A healthy core responds within one turn.
     private static let coresMax: TimeAmount = .seconds(10)
 
-    struct CoresAreSilent: Error, CustomStringConvertible {
+    struct UnresponsiveCores: Error, CustomStringConvertible {
         var description: String { "the node's cores have not responded for 10 s" }
     }
 
     /// A promise for a result from the cores. It has a timeout, because the cores may stall or stop.
     private func answer<Value: Sendable>(_: Value.Type) -> EventLoopPromise<Value> {
         let promise = loop.makePromise(of: Value.self)
-        let patience = loop.scheduleTask(in: Self.coresMax) { promise.fail(CoresAreSilent()) }
+        let patience = loop.scheduleTask(in: Self.coresMax) { promise.fail(UnresponsiveCores()) }
         promise.futureResult.whenComplete { _ in patience.cancel() }
         return promise
     }
@@ -53,7 +53,7 @@ extension AdminRouter {
         endsElsewhere(survey).flatMap { ends in
             var lags = survey.lags
             lags.setEnds { group in
-                if let told = ends[group] { return (told.start, told.end) }
+                if let reported = ends[group] { return (reported.start, reported.end) }
                 return survey.partitions[group].map { ($0.logStart, $0.logEnd) }
             }
             let open = lags.measure(survey.groups, known: self.scrapes.value.times, max: self.limits.seriesMax)
@@ -75,11 +75,11 @@ extension AdminRouter {
     /// Requests the log start and end offsets of partitions that other nodes lead.
     private func endsElsewhere(_ survey: Survey) -> EventLoopFuture<[RaftGroupID: LogEnds]> {
         let elsewhere = survey.lags.partitions.map(\.group).filter { survey.partitions[$0]?.isLeading != true }
-        let answers = byLeader(elsewhere, survey.node) { $0 }.map { leader, partitions in
+        let responses = byLeader(elsewhere, survey.node) { $0 }.map { leader, partitions in
             send(LogEndsCall(groups: partitions), to: leader, by: survey.node)
         }
-        return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
-            Dictionary(answers.joined().lazy.map { ($0.group, $0) }) { $1 }
+        return EventLoopFuture.whenAllSucceed(responses, on: loop).map { responses in
+            Dictionary(responses.joined().lazy.map { ($0.group, $0) }) { $1 }
         }
     }
 
@@ -90,18 +90,18 @@ extension AdminRouter {
         let local = answer([RecordTime?].self)
         let call = RecordTimesCall(offsets: here.map { places[$0] })
         _ = survey.node.peerClient.send(call, to: survey.node.configuration.id) { local.succeed($0 ?? []) }
-        var answers = [local.futureResult.map { (here, $0) }]
+        var responses = [local.futureResult.map { (here, $0) }]
         if here.count < places.count {
             let hereToo = Set(here)
             let elsewhere = places.indices.filter { !hereToo.contains($0) }
             for (leader, entries) in byLeader(elsewhere, survey.node, { places[$0].group }) {
                 let asked = entries.map { places[$0] }
-                answers.append(send(RecordTimesCall(offsets: asked), to: leader, by: survey.node).map { (entries, $0) })
+                responses.append(send(RecordTimesCall(offsets: asked), to: leader, by: survey.node).map { (entries, $0) })
             }
         }
-        return EventLoopFuture.whenAllSucceed(answers, on: loop).map { answers in
+        return EventLoopFuture.whenAllSucceed(responses, on: loop).map { responses in
             var times: [RecordTime?] = Array(repeating: nil, count: places.count)
-            for (entries, found) in answers { for (entry, time) in zip(entries, found) { times[entry] = time } }
+            for (entries, found) in responses { for (entry, time) in zip(entries, found) { times[entry] = time } }
             return times
         }
     }
@@ -109,8 +109,8 @@ extension AdminRouter {
     // MARK: - Other nodes
 
     /// Groups the items by remote leader, in chunks of limited size, because votes and heartbeats share the connection.
-    private func byLeader<Asked>(_ asked: [Asked], _ node: Node, _ group: (Asked) -> RaftGroupID) -> [(NodeID, [Asked])] {
-        var byLeader: [NodeID: [Asked]] = [:]
+    private func byLeader<Requested>(_ asked: [Requested], _ node: Node, _ group: (Requested) -> RaftGroupID) -> [(NodeID, [Requested])] {
+        var byLeader: [NodeID: [Requested]] = [:]
         for (one, leader) in zip(asked, node.gateway.leaders.leaders(of: asked.map(group))) {
             if let leader, leader.node != node.configuration.id { byLeader[leader.node, default: []].append(one) }
         }

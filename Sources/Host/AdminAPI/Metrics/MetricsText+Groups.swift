@@ -11,27 +11,28 @@ extension MetricsText {
         begin(.groupCount)
         let all = groups + survey.groupsWithLongNames
         for state in GroupState.allCases { add(all.count { $0.state == state }, state.rawValue) }
-        let told = groups.prefix(seriesMax)
+        let reported = groups.prefix(seriesMax)
         // All families of groups begin with this label.
         begin(.groupMembers)
-        let labels = told.map { self.labels($0.name) }
+        let labels = reported.map { self.labels($0.name) }
         begin(.groupState)
-        for group in told { add(1, group.name, group.state.rawValue) }
+        for group in reported { add(1, group.name, group.state.rawValue) }
         begin(.groupMembers)
-        for (group, labels) in zip(told, labels) { add(group.members, labels) }
+        for (group, labels) in zip(reported, labels) { add(group.members, labels) }
         begin(.groupGeneration)
-        for (group, labels) in zip(told, labels) { add(group.generation, labels) }
+        for (group, labels) in zip(reported, labels) { add(group.generation, labels) }
         begin(.groupRebalances)
-        for group in told {
+        for group in reported {
             for (cause, count) in (group.tally?.rebalances ?? [:]).sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
                 add(count, group.name, cause.label)
             }
         }
         begin(.groupCommits)
-        for (group, labels) in zip(told, labels) { if let tally = group.tally { add(tally.offsetsCommitted, labels) } }
-        writeOffsets(told, survey, seriesMax: seriesMax)
+        for (group, labels) in zip(reported, labels) { if let tally = group.tally { add(tally.offsetsCommitted, labels) } }
+        writeOffsets(reported, survey, seriesMax: seriesMax)
         writeRebalances(survey)
-        return all.count - told.count + max(0, told.reduce(0) { $0 + $1.offsets.count } - seriesMax) + survey.lags.uncommittedOmitted
+        return all.count - reported.count + max(0, reported.reduce(0) { $0 + $1.offsets.count } - seriesMax)
+            + survey.lags.uncommittedOmitted
     }
 
     /// One topic of a group: its shared labels, and the range of its entries in ``Lags``.

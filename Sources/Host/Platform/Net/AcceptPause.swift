@@ -12,36 +12,36 @@ package final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler 
     private static let silence: TimeAmount = .minutes(1)
 
     private let between: TimeAmount?
-    private let tell: (String) -> Void
-    private var isResting = false
-    private var told: NIODeadline?
+    private let report: (String) -> Void
+    private var isBackingOff = false
+    private var reported: NIODeadline?
 
     /// - Parameters:
     ///   - between: the pause after each round of accepted connections; nil for none.
-    ///   - tell: receives a log line about a failure, at most once a minute.
-    package init(between: TimeAmount? = nil, _ tell: @escaping (String) -> Void) { (self.between, self.tell) = (between, tell) }
+    ///   - report: receives a log line about a failure, at most once a minute.
+    package init(between: TimeAmount? = nil, _ report: @escaping (String) -> Void) { (self.between, self.report) = (between, report) }
 
     package func channelReadComplete(context: ChannelHandlerContext) {
-        if let between, !isResting { rest(for: between, context) }
+        if let between, !isBackingOff { rest(for: between, context) }
         context.fireChannelReadComplete()
     }
 
     package func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard error is IOError else { return context.fireErrorCaught(error) }
-        guard !isResting else { return }
-        if told.map({ $0 + Self.silence < .now() }) ?? true {
-            told = .now()
-            tell("cannot accept connections: \(NetworkErrorText.cause(error))")
+        guard !isBackingOff else { return }
+        if reported.map({ $0 + Self.silence < .now() }) ?? true {
+            reported = .now()
+            report("cannot accept connections: \(NetworkErrorText.cause(error))")
         }
         rest(for: Self.rest, context)
     }
 
     private func rest(for time: TimeAmount, _ context: ChannelHandlerContext) {
-        isResting = true
+        isBackingOff = true
         accepts(false, context.channel)
         let channel = context.channel
         context.eventLoop.assumeIsolated().scheduleTask(in: time) {
-            self.isResting = false
+            self.isBackingOff = false
             self.accepts(true, channel)
         }
     }

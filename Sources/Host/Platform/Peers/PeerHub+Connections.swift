@@ -44,7 +44,7 @@ extension PeerHub {
         outbox.open(key)
         guard lane == .control else { return }
         if peers[node]?.pairing.choosesHere == true { socket.write(.chosen) }
-        if socket.told != own { tellOwn(socket) }
+        if socket.announced != own { sendIntroduction(socket) }
         socket.flush()
         peers[node]?.failedDials = 0
         settle("node \(node)")
@@ -57,8 +57,8 @@ extension PeerHub {
         outbox.close(key)
     }
 
-    func tellOwn(_ socket: PeerSocket) {
-        socket.told = own
+    func sendIntroduction(_ socket: PeerSocket) {
+        socket.announced = own
         socket.write(.introduction(own))
         socket.flush()
     }

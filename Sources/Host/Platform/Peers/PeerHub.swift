@@ -71,7 +71,7 @@ final class PeerHub {
     func introduce(_ own: PeerIntroduction) {
         guard self.own != own else { return }
         self.own = own
-        for (key, socket) in open.sorted(by: { $0.key.node < $1.key.node }) where key.lane == .control { tellOwn(socket) }
+        for (key, socket) in open.sorted(by: { $0.key.node < $1.key.node }) where key.lane == .control { sendIntroduction(socket) }
     }
 
     func agreed(featureLevel: FeatureLevel) {

@@ -37,7 +37,7 @@ final class PeerSocket: ChannelInboundHandler {
     /// Nil until the peer's handshake arrives.
     private(set) var lane: PeerFrame.Lane?
     /// The introduction that this node last sent on the connection.
-    var told: PeerIntroduction?
+    var announced: PeerIntroduction?
     /// Whether the connection is registered with its node's ``Pairing``.
     var isPaired = false
     private let hub: PeerHub
@@ -67,7 +67,7 @@ final class PeerSocket: ChannelInboundHandler {
     // MARK: Calls from the hub
 
     func greet(_ greeting: PeerGreeting) {
-        told = greeting.introduction
+        announced = greeting.introduction
         do throws(ProtocolError) {
             write(try greeting.encode(with: &hub.writer))
         } catch {

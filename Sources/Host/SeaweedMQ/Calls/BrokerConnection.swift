@@ -9,7 +9,7 @@ import SwiftProtobuf
 final class BrokerConnection {
     let address: ServerAddress
     private let loop: any EventLoop
-    private let patience: Patience
+    private let patience: PublisherTimeouts
     private let multiplexer: EventLoopFuture<NIOHTTP2Handler.StreamMultiplexer>
     /// Succeeds when the broker is ready for topic lookups.
     let settled: EventLoopFuture<Void>
@@ -22,7 +22,8 @@ final class BrokerConnection {
     ///   - wasLost: whether the previous connection failed or was lost. If so, the broker has probably just started.
     ///   - retired: called when the connection must get no new calls, because the broker is lost or the connection is idle.
     init(
-        _ address: ServerAddress, on loop: any EventLoop, _ patience: Patience, wasLost: Bool, retired: @escaping (_ isLost: Bool) -> Void
+        _ address: ServerAddress, on loop: any EventLoop, _ patience: PublisherTimeouts, wasLost: Bool,
+        retired: @escaping (_ isLost: Bool) -> Void
     ) {
         (self.address, self.loop, self.patience) = (address, loop, patience)
         let made = loop.makePromise(of: NIOHTTP2Handler.StreamMultiplexer.self)
@@ -71,9 +72,9 @@ final class BrokerConnection {
     }
 
     /// Starts a call. Its events are delivered on the connection's event loop.
-    func call(_ method: String, tell: @escaping (Call.Event) -> Void) -> Call {
+    func call(_ method: String, notify: @escaping (Call.Event) -> Void) -> Call {
         callCount += 1
-        let call = Call(method, authority: address.description, tell: tell) { [self] in callCount -= 1 }
+        let call = Call(method, authority: address.description, notify: notify) { [self] in callCount -= 1 }
         let bound = NIOLoopBound(call, eventLoop: loop)
         multiplexer.flatMap { multiplexer in
             multiplexer.createStreamChannel { channel in
@@ -87,20 +88,20 @@ final class BrokerConnection {
     func failure(_ error: any Error) -> CallFailure { CallFailure("the broker at \(address): \(error)") }
 
     /// Makes a unary call.
-    func ask<Answer: Message>(_ method: String, _ question: any Message) -> EventLoopFuture<Answer> {
+    func ask<Answer: Message>(_ method: String, _ request: any Message) -> EventLoopFuture<Answer> {
         let promise = loop.makePromise(of: Answer.self)
-        var answer: ByteBuffer?
+        var response: ByteBuffer?
         let call = call(method) { event in
             switch event {
-            case .message(let message): answer = message
+            case .message(let message): response = message
             case .pause: break
             case .ended(let failure?): promise.fail(failure)
             case .ended(nil):
-                do { promise.succeed(try Answer(answer: answer ?? ByteBuffer())) } catch { promise.fail(error) }
+                do { promise.succeed(try Answer(answer: response ?? ByteBuffer())) } catch { promise.fail(error) }
             }
         }
         do {
-            call.send(try question.framed())
+            call.send(try request.framed())
             call.finish()
         } catch { call.fail(CallFailure("\(error)")) }
         let timer = loop.assumeIsolated().scheduleTask(in: patience.answer) { [patience] in

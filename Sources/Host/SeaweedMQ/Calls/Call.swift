@@ -27,16 +27,16 @@ final class Call: ChannelInboundHandler {
     private let authority: String
     private var state = State.opening(ByteBuffer(), isAll: false)
     private var reader = MessageReader()
-    private var tell: ((Event) -> Void)?
+    private var notify: ((Event) -> Void)?
     private var release: (() -> Void)?
 
     /// - Parameters:
     ///   - method: a method of the service `SeaweedMessaging`.
     ///   - release: called once, when the call ends.
-    init(_ method: String, authority: String, tell: @escaping (Event) -> Void, release: @escaping () -> Void) {
+    init(_ method: String, authority: String, notify: @escaping (Event) -> Void, release: @escaping () -> Void) {
         path = "/messaging_pb.SeaweedMessaging/\(method)"
         self.authority = authority
-        (self.tell, self.release) = (tell, release)
+        (self.notify, self.release) = (notify, release)
     }
 
     /// - Parameter messages: each with its gRPC prefix.
@@ -65,11 +65,11 @@ final class Call: ChannelInboundHandler {
 
     private func end(_ failure: CallFailure?) {
         // Clear the callbacks first: closing the stream raises an error that must not be reported.
-        let (former, tell, release) = (state, self.tell, self.release)
-        (state, self.tell, self.release) = (.ended, nil, nil)
+        let (former, notify, release) = (state, self.notify, self.release)
+        (state, self.notify, self.release) = (.ended, nil, nil)
         if case .open(let context) = former { context.close(promise: nil) }
         release?()
-        tell?(.ended(failure))
+        notify?(.ended(failure))
     }
 
     private func writeEnd(_ context: ChannelHandlerContext) {
@@ -103,14 +103,14 @@ final class Call: ChannelInboundHandler {
             guard case .byteBuffer(let bytes) = part.data else { return }
             reader.append(bytes)
             do throws(CallFailure) {
-                while let message = try reader.next() { tell?(.message(message)) }
+                while let message = try reader.next() { notify?(.message(message)) }
             } catch { end(error) }
             if part.endStream { end(CallFailure("it ended the call without a status")) }
         default: break
         }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { tell?(.pause) }
+    func channelReadComplete(context: ChannelHandlerContext) { notify?(.pause) }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         end(CallFailure((error as? NIOHTTP2Errors.StreamClosed).map { "it aborted the call (\($0.errorCode))" } ?? "\(error)"))

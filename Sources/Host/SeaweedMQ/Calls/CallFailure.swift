@@ -18,9 +18,9 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
             return
         }
         if status == "0" { return nil }
-        let told = Self.plain(headers.first(name: "grpc-message") ?? "")
+        let reported = Self.plain(headers.first(name: "grpc-message") ?? "")
         let name = Int(status).flatMap { Self.names.indices.contains($0) ? Self.names[$0] : nil } ?? "status \(Self.plain(status))"
-        self.init(told.isEmpty ? name : "\(name): \(told)")
+        self.init(reported.isEmpty ? name : "\(name): \(reported)")
     }
 
     /// The names of gRPC's status codes, by number.

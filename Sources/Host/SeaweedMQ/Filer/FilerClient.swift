@@ -7,7 +7,7 @@ import SwiftProtobuf
 final class FilerClient {
     let address: ServerAddress
     private let loop: any EventLoop
-    private let patience: Patience
+    private let patience: PublisherTimeouts
     private let requests: ConcurrencyLimit
 
     private static let answerMax = 16 << 20
@@ -16,7 +16,7 @@ final class FilerClient {
     /// Directory entries to list per request.
     private static let entriesMax = 1000
 
-    init(_ address: ServerAddress, on loop: any EventLoop, _ patience: Patience) {
+    init(_ address: ServerAddress, on loop: any EventLoop, _ patience: PublisherTimeouts) {
         (self.address, self.loop, self.patience) = (address, loop, patience)
         requests = ConcurrencyLimit(patience.filerRequestsMax, on: loop)
     }

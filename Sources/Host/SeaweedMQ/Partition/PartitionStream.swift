@@ -24,7 +24,7 @@ final class PartitionStream {
     private var call: Call?
     private var greeted: EventLoopPromise<Void>?
     private var records = SentRecords()
-    private var told: (taken: Int64?, stored: Int64?)
+    private var reported: (taken: Int64?, stored: Int64?)
     private var timer: Scheduled<Void>?
     /// The error of the last filer poll; nil if it succeeded.
     private var filerFailure: String?
@@ -70,7 +70,7 @@ final class PartitionStream {
         let call = connection.call("PublishMessage") { [self] event in
             switch event {
             case .message(let message): note(message, from: connection)
-            case .pause: tellProgress()
+            case .pause: emitProgress()
             case .ended(let failure):
                 ended.succeed()
                 fail("\(connection.failure(failure ?? CallFailure("it ended the stream")))")
@@ -152,15 +152,15 @@ final class PartitionStream {
 
     // MARK: - Progress
 
-    private func tellProgress() {
+    private func emitProgress() {
         guard case .open = state else { return }
-        if let taken = records.takenBefore, taken != told.taken {
-            told.taken = taken
+        if let taken = records.takenBefore, taken != reported.taken {
+            reported.taken = taken
             progress.taken = hub.clock.now
             events(.taken(before: taken))
         }
-        if let stored = records.storedBefore, stored != told.stored {
-            told.stored = stored
+        if let stored = records.storedBefore, stored != reported.stored {
+            reported.stored = stored
             progress.stored = hub.clock.now
             events(.stored(before: stored))
         }
@@ -189,7 +189,7 @@ final class PartitionStream {
                 // The next poll retries. If the filer keeps failing, the `storing` timeout ends the stream.
                 if case .failure(let error) = result { self.filerFailure = "\(error)" } else { self.filerFailure = nil }
                 self.timer = nil
-                self.tellProgress()
+                self.emitProgress()
                 self.schedule()
             }
     }

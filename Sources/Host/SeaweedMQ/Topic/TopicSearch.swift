@@ -36,7 +36,7 @@ struct TopicSearch {
     func run() -> EventLoopFuture<PublishTarget> { lookUp(until: loop.now + patience.searching) }
 
     private var loop: any EventLoop { hub.loop }
-    private var patience: Patience { hub.patience }
+    private var patience: PublisherTimeouts { hub.patience }
     private var topic: MQTopic { MQTopic(of: partition) }
     private var name: String { "\(partition.namespace).\(partition.topic)" }
 
@@ -45,7 +45,7 @@ struct TopicSearch {
         // Each attempt gets a connection, because idle ones are closed.
         let broker = NIOLoopBound(hub.connection(), eventLoop: loop)
         return broker.value.settled.flatMapErrorThrowing { throw broker.value.failure($0) }.flatMap {
-            own.value.askForAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
+            own.value.requestAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
                 .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
         }.flatMap { answer in
             let search = own.value
@@ -58,11 +58,11 @@ struct TopicSearch {
         }
     }
 
-    private func askForAssignments(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
+    private func requestAssignments(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
         hub.lookups.result(for: topic.directory) {
-            var question = MQLookupRequest()
-            question.topic = topic
-            return broker.ask("LookupTopicBrokers", question).map { (answer: MQAssignments) in answer.inOrder }
+            var request = MQLookupRequest()
+            request.topic = topic
+            return broker.ask("LookupTopicBrokers", request).map { (answer: MQAssignments) in answer.inOrder }
         }
     }
 
@@ -77,8 +77,8 @@ struct TopicSearch {
         return hub.topicChecks.result(for: topic.directory) { hub.filer.has("\(topic.directory)/topic.conf") }.flatMap { exists in
             let search = own.value
             // Only the publisher of partition 0 creates the topic. Concurrent creations would produce two generations of partitions.
-            let answer = !exists && search.partition.partition == 0 ? search.make(broker.value) : search.loop.makeFailedFuture(error)
-            return answer.map { $0 }.flatMapErrorThrowing { error in
+            let response = !exists && search.partition.partition == 0 ? search.make(broker.value) : search.loop.makeFailedFuture(error)
+            return response.map { $0 }.flatMapErrorThrowing { error in
                 if own.value.loop.now < end { return nil }
                 throw exists || own.value.partition.partition == 0
                     ? broker.value.failure(error)
@@ -88,19 +88,19 @@ struct TopicSearch {
     }
 
     private func make(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
-        var question = MQConfigureRequest()
-        question.topic = topic
-        question.partitionCount = partition.partitionCount
+        var request = MQConfigureRequest()
+        request.topic = topic
+        request.partitionCount = partition.partitionCount
         // The raw record value. Without this column, SeaweedMQ parses values as its own messages when it writes Parquet files, and fails.
         var value = MQColumns.Column()
         (value.name, value.kind.scalar) = ("_value", 6)
-        question.columns.columns = [value]
-        return broker.ask("ConfigureTopic", question).map { (answer: MQAssignments) in answer.inOrder }
+        request.columns.columns = [value]
+        return broker.ask("ConfigureTopic", request).map { (answer: MQAssignments) in answer.inOrder }
     }
 
     /// - Returns: nil if no broker has the partition yet.
-    private func place(_ answer: MQAssignments) throws(CallFailure) -> PublishTarget? {
-        let all = answer.assignments
+    private func place(_ response: MQAssignments) throws(CallFailure) -> PublishTarget? {
+        let all = response.assignments
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
             // SeaweedMQ cannot add partitions: it would replace them all with empty ones.
             throw CallFailure(

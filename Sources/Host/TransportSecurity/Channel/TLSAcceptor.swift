@@ -44,7 +44,7 @@ public final class TLSAcceptor: Sendable {
         let gate = HandshakeGate(queue: queue, patience: patience) { gate in
             try self.begin(channel, from: remote, behind: gate, secured: secured)
         } failed: { failure in
-            self.tell(failure, remote)
+            self.logFailure(failure, remote)
         }
         try channel.pipeline.syncOperations.addHandler(gate)
     }
@@ -65,14 +65,14 @@ public final class TLSAcceptor: Sendable {
             guard !gate.hasFailed else { return }
             let now = self.environment.clock.wallTime
             let isOver = gate.hasLeftEarly && gate.alert == nil
-            self.tell(
+            self.logFailure(
                 isOver ? .leftEarly : HandshakeFailure(error, alert: gate.alert, peer: peer, own: self.contexts.ownCertificate, at: now),
                 remote)
         }
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
     }
 
-    private func tell(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
+    private func logFailure(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
         let address = remote?.ipAddress ?? "unknown"
         guard let before = lines.admit("\(address) \(failure.cause)", at: environment.clock.now)?.omitted else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"

@@ -33,7 +33,7 @@ public final class TLSPeers: Sendable {
                 throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
             }
         } failed: { error, peer in
-            self.tell(self.failure(error, peer), remote)
+            self.logFailure(self.failure(error, peer), remote)
         }
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
     }
@@ -71,7 +71,7 @@ public final class TLSPeers: Sendable {
     /// More disconnects than this within a minute are not explained by restarts, and cause a warning.
     private static let restartsMax = 5
 
-    private func tell(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
+    private func logFailure(_ failure: HandshakeFailure, _ remote: SocketAddress?) {
         let address = remote?.ipAddress ?? "unknown"
         guard let before = lines.admit("\(address) \(failure.cause)", at: environment.clock.now)?.omitted else { return }
         let repeated = before == 0 ? "" : " (and \(before) more like it since the last line)"

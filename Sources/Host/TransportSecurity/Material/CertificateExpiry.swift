@@ -18,7 +18,7 @@ struct CertificateExpiry {
         what = "\(certificate.subject) in \(file)"
     }
 
-    func tell(_ log: (LogLevel, String) -> Void) {
+    func logExpiry(_ log: (LogLevel, String) -> Void) {
         if left <= 0 {
             log(
                 .error, "TLS: \(what) expired on \(Self.text(end)): no client accepts it; replace the file, which is reloaded automatically"

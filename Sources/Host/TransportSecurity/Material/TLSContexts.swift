@@ -92,7 +92,9 @@ public final class TLSContexts: Sendable {
             return (state.material, isDue)
         }
         guard isDue else { return }
-        for certificate in material.chainDetails { CertificateExpiry(certificate, in: files.certificate, at: now)?.tell(log) }
-        for certificate in material.authorityDetails { CertificateExpiry(certificate, in: files.authorities ?? "", at: now)?.tell(log) }
+        for certificate in material.chainDetails { CertificateExpiry(certificate, in: files.certificate, at: now)?.logExpiry(log) }
+        for certificate in material.authorityDetails {
+            CertificateExpiry(certificate, in: files.authorities ?? "", at: now)?.logExpiry(log)
+        }
     }
 }

@@ -30,7 +30,7 @@ public final class TLSWatcher: Sendable {
     }
 
     /// Reads all files again, changed or not.
-    public func readAnew() { lane.run { self.refresh(always: true) } }
+    public func forceReload() { lane.run { self.refresh(always: true) } }
 
     private func look() {
         guard !isLooking.exchange(true, ordering: .acquiringAndReleasing) else { return }

@@ -16,7 +16,7 @@ struct ClusterStateRestore {
     let isDryRun: Bool
 
     /// ACLs that are created with one request.
-    private static let rulesPerRequestMax = 1000
+    private static let aclsPerRequestMax = 1000
     /// Kafka's resource type for a group's settings.
     private static let groupResource: Int8 = 32
 
@@ -40,7 +40,7 @@ struct ClusterStateRestore {
         await restore("groups with settings", !manifest.groups.isEmpty) { try await restoreGroupSettings() }
         await restore("SCRAM credentials", !manifest.credentials.isEmpty) { try await restoreCredentials(note) }
         await restore("quotas", !manifest.quotas.isEmpty) { try await restoreQuotas() }
-        state.aclFailure = await restore("ACLs", !manifest.rules.isEmpty) { try await restoreRules() }
+        state.aclFailure = await restore("ACLs", !manifest.rules.isEmpty) { try await restoreAcls() }
         return state
     }
 
@@ -127,11 +127,11 @@ struct ClusterStateRestore {
         return count
     }
 
-    private func restoreRules() async throws -> Int {
+    private func restoreAcls() async throws -> Int {
         let known = Set(try await client.rules())
         let missing = manifest.rules.filter { !known.contains($0) }
-        for first in stride(from: 0, to: missing.count, by: Self.rulesPerRequestMax) where !isDryRun {
-            try await client.addRules(Array(missing[first...].prefix(Self.rulesPerRequestMax)))
+        for first in stride(from: 0, to: missing.count, by: Self.aclsPerRequestMax) where !isDryRun {
+            try await client.addRules(Array(missing[first...].prefix(Self.aclsPerRequestMax)))
         }
         return missing.count
     }

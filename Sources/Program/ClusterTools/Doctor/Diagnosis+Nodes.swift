@@ -14,7 +14,7 @@ extension Diagnosis {
             let reported = facts.nodes.values.flatMap { $0.answer?.account.securityProblems[id] ?? [] }
             if reported.contains(where: { HealthProblem.Kind($0.kind) == .servesNoClient }) { return }
             judge(broker, (kind, what, advice), facts)
-        } else if let answer = visit.answer, Self.isIt(id, answer, view), address.isLocal,
+        } else if let response = visit.answer, Self.isIt(id, response, view), address.isLocal,
             !facts.bootstrapServers.contains(where: { $0.address.isLocal })
         {
             add(
@@ -72,7 +72,7 @@ extension Diagnosis {
     }
 
     private static func off(_ ahead: Duration) -> String {
-        "\(RebalanceStory.span(abs(ahead).milliseconds)) \(ahead < .zero ? "behind" : "ahead of")"
+        "\(RebalanceSummary.span(abs(ahead).milliseconds)) \(ahead < .zero ? "behind" : "ahead of")"
     }
 }
 

@@ -34,10 +34,10 @@ extension Diagnosis {
                 trouble.0, address: address, "at the advertised address of the single-address listener: \(trouble.what)",
                 "\(trouble.advice); \(advice)")
         }
-        let answers = facts.singleAddressVisits.compactMap(\.answer?.account)
-        if let other = answers.compactMap({ survey.otherCluster(of: $0) }).first {
+        let responses = facts.singleAddressVisits.compactMap(\.answer?.account)
+        if let other = responses.compactMap({ survey.otherCluster(of: $0) }).first {
             add(.otherCluster, address: address, "the advertised address \(address) leads to a node of cluster \(other)", advice)
-        } else if address.isLocal, !answers.isEmpty, !facts.bootstrapServers.contains(where: { $0.address.isLocal }) {
+        } else if address.isLocal, !responses.isEmpty, !facts.bootstrapServers.contains(where: { $0.address.isLocal }) {
             add(
                 .advertisedLocally, address: address, "the cluster advertises \(address): only clients on that machine can connect",
                 "set `advertised` on every node to the load balancer's address")
@@ -45,7 +45,7 @@ extension Diagnosis {
         var accounts: [Int32: NodeAccount] = [:]
         // A client without Describe on the cluster learns only of the listener's one broker.
         for id in survey.nodeIDs.isEmpty ? [NodeID.singleAddress.rawValue] : survey.nodeIDs {
-            let account = answers.first { ($0.node ?? NodeID.singleAddress.rawValue) == id && survey.otherCluster(of: $0) == nil }
+            let account = responses.first { ($0.node ?? NodeID.singleAddress.rawValue) == id && survey.otherCluster(of: $0) == nil }
             accounts[id] = account
             nodes.append(
                 Node(

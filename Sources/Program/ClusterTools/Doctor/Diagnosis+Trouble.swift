@@ -7,10 +7,10 @@ extension Diagnosis {
     package static func trouble(_ visit: Visit, at address: BrokerAddress, _ now: WallTime) -> (Finding.Kind, what: String, advice: String)?
     {
         switch visit {
-        case .answered(let answer):
-            guard !answer.lacks.isEmpty else { return nil }
+        case .answered(let response):
+            guard !response.lacks.isEmpty else { return nil }
             return (
-                .oldServer, "\(address) does not serve \(answer.lacks.map { "\($0)" }.joined(separator: ", ")), which clients need",
+                .oldServer, "\(address) does not serve \(response.lacks.map { "\($0)" }.joined(separator: ", ")), which clients need",
                 "connect to a client listener, not to a controller listener or through a proxy that filters requests"
             )
         case .speaksTLS:

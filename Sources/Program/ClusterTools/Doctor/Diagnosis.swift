@@ -55,9 +55,9 @@ package struct Diagnosis: Encodable, Equatable {
         findings.append(Finding(kind: kind, node: node, address: address.map { "\($0)" }, what: what, advice: advice))
     }
 
-    static func isIt(_ node: Int32, _ answer: Visit.Answer, _ view: ClusterView) -> Bool {
-        guard !answer.isOther, answer.account.node ?? node == node else { return false }
-        guard let reported = answer.account.clusterID, let cluster = view.clusterID else { return true }
+    static func isIt(_ node: Int32, _ response: Visit.Answer, _ view: ClusterView) -> Bool {
+        guard !response.isOther, response.account.node ?? node == node else { return false }
+        guard let reported = response.account.clusterID, let cluster = view.clusterID else { return true }
         return reported == cluster
     }
 
@@ -83,11 +83,11 @@ package struct Diagnosis: Encodable, Equatable {
     /// - Returns: what the nodes that responded there reported.
     private mutating func judgeNodes(_ view: ClusterView, _ facts: DoctorFacts) -> [Int32: NodeAccount] {
         nodes = view.brokers.map { broker in
-            let answer = facts.nodes[broker.id]?.answer
+            let response = facts.nodes[broker.id]?.answer
             return Node(
                 id: broker.id, address: "\(broker.address)",
-                answersInMs: answer.flatMap { Self.isIt(broker.id, $0, view) ? $0.account.tookMs : nil },
-                certificateEndsOn: answer?.account.certificates.map(\.end).min()?.day)
+                answersInMs: response.flatMap { Self.isIt(broker.id, $0, view) ? $0.account.tookMs : nil },
+                certificateEndsOn: response?.account.certificates.map(\.end).min()?.day)
         }
         for broker in view.brokers { judge(broker, view, facts) }
         // A wrong advertised address may lead to another node. Ignore that node's response.
@@ -126,7 +126,7 @@ package struct Diagnosis: Encodable, Equatable {
             let id = transaction.summary.id
             add(
                 .longTransaction,
-                "transaction \(id) of producer \(transaction.summary.producerID) has been open for \(RebalanceStory.span(facts.now.milliseconds - began)): "
+                "transaction \(id) of producer \(transaction.summary.producerID) has been open for \(RebalanceSummary.span(facts.now.milliseconds - began)): "
                     + "consumers with isolation.level=read_committed wait for it in \(Self.named(transaction.partitions))",
                 "find out why its producer does not commit or abort it; martlet transactions abort \(id.shellWord) aborts it")
         }

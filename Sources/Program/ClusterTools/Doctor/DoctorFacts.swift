@@ -35,8 +35,8 @@ package struct DoctorFacts: Sendable {
         survey.legacyStates = legacyStates
         for broker in view.brokers {
             guard let visit = nodes[broker.id] else { continue }
-            if let answer = visit.answer {
-                survey.responses[broker.id] = answer.isOther ? .otherNode : .account(answer.account)
+            if let response = visit.answer {
+                survey.responses[broker.id] = response.isOther ? .otherNode : .account(response.account)
             } else if let trouble = Diagnosis.trouble(visit, at: broker.address, now) {
                 survey.responses[broker.id] = .failed(trouble.what)
             }

@@ -162,12 +162,12 @@ package struct Examination: Sendable {
     }
 
     private func queryNode(_ connection: KafkaConnection, expecting node: Int32?) async throws(KafkaClientError) -> Visit.Answer {
-        var answer = Visit.Answer(account: try await connection.account())
-        answer.lacks = Self.needed.filter { connection.versions[$0] == nil }
-        if let node, answer.account.node == nil, connection.versions[.describeConfigs] != nil {
-            answer.isOther = try await isOther(than: node, connection)
+        var response = Visit.Answer(account: try await connection.account())
+        response.lacks = Self.needed.filter { connection.versions[$0] == nil }
+        if let node, response.account.node == nil, connection.versions[.describeConfigs] != nil {
+            response.isOther = try await isOther(than: node, connection)
         }
-        return answer
+        return response
     }
 
     /// A Kafka-protocol server rejects DescribeConfigs for a node other than itself. Returns false if the user is not authorized.

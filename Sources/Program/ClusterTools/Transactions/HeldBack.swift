@@ -17,7 +17,7 @@ package struct HeldBack: Encodable, Equatable {
         let name =
             transaction.map { "transaction \($0) (producer \(producer))" }
             ?? "a transaction of producer \(producer) that no coordinator knows"
-        let age = openForMs.map { ", open for \(RebalanceStory.span($0))" } ?? ""
+        let age = openForMs.map { ", open for \(RebalanceSummary.span($0))" } ?? ""
         let command =
             transaction.map { "martlet transactions abort \($0.shellWord)" }
             ?? "martlet transactions abort --topic \(topic) --partition \(partition)"

@@ -44,11 +44,11 @@ struct UpgradeObservation {
 
 extension UpgradeObservation {
     /// Uses every node's response, because a node that has just started reports all replicas as in sync until it learns otherwise.
-    init(clusterID: String?, _ answers: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
-        self.init(nodeCount: answers.count)
-        let nodes = answers.map(\.node)
+    init(clusterID: String?, _ responses: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
+        self.init(nodeCount: responses.count)
+        let nodes = responses.map(\.node)
         var reported: [(node: Int32, answer: Answer)] = []
-        for (node, result) in answers {
+        for (node, result) in responses {
             if nodeCount < 3 { outages[node] = "the cluster has fewer than three nodes" }
             switch result {
             case .success(let answer):
@@ -79,14 +79,14 @@ extension UpgradeObservation {
         }
     }
 
-    private mutating func noteChange(_ answer: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
-        if answer.account.node == nil {
+    private mutating func noteChange(_ response: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
+        if response.account.node == nil {
             change = "node \(node) does not report its status: it is not a Martlet node, or this user lacks Describe on the cluster"
-        } else if answer.account.node != node || answer.view.clusterID != clusterID {
+        } else if response.account.node != node || response.view.clusterID != clusterID {
             change = "a different node, or a node of another cluster, responds at the address of node \(node)"
-        } else if answer.state == .leaving {
+        } else if response.state == .leaving {
             change = "node \(node) is leaving the cluster"
-        } else if let newcomer = answer.view.brokers.first(where: { !nodes.contains($0.id) }) {
+        } else if let newcomer = response.view.brokers.first(where: { !nodes.contains($0.id) }) {
             change = "node \(newcomer.id) has joined the cluster"
         }
     }

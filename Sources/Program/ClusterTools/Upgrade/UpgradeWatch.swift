@@ -17,7 +17,7 @@ struct UpgradeWatch {
     mutating func look() async -> UpgradeObservation {
         var once = options
         once.retryTimeout = .zero
-        var answers: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
+        var responses: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
         for node in nodes {
             let client = clients[node.id] ?? KafkaClient(bootstrap: [node.address], options: once)
             clients[node.id] = client
@@ -25,16 +25,16 @@ struct UpgradeWatch {
                 let account = try await client.connection(to: .any).account()
                 let view = try await client.wholeCluster()
                 let state = try await client.nodeFacts(node.id)[NodeState.setting].flatMap(NodeState.init) ?? .active
-                answers.append((node.id, .success(.init(view: view, account: account, state: state))))
+                responses.append((node.id, .success(.init(view: view, account: account, state: state))))
                 // A node may come back at another address.
                 nodes = nodes.map { view.broker($0.id) ?? $0 }
             } catch {
                 // Discard the client, because it would fail over to another node.
                 await clients.removeValue(forKey: node.id)?.close()
-                answers.append((node.id, .failure(error)))
+                responses.append((node.id, .failure(error)))
             }
         }
-        return UpgradeObservation(clusterID: clusterID, answers)
+        return UpgradeObservation(clusterID: clusterID, responses)
     }
 
     func close() async {

@@ -22,7 +22,7 @@ package struct ListenerOptions {
     var advertised: HostPort?
     package var security = Security.plaintext
     /// The SASL configuration; nil if the listener does not use SASL.
-    package var login: LoginRules?
+    package var login: SaslSettings?
     /// The source of the keys that verify OAUTHBEARER tokens; nil if that mechanism is not enabled.
     package var tokenKeys: TokenKeyOptions?
     /// The addresses that may send a PROXY protocol header; nil if the listener expects none.

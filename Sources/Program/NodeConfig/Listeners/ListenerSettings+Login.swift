@@ -21,9 +21,9 @@ extension ListenerSettings {
     /// Reads the authentication settings of a SASL listener.
     mutating func login(
         of listener: String, _ listen: Setting
-    ) throws(ConfigurationError) -> (rules: LoginRules, tokenKeys: TokenKeyOptions?) {
+    ) throws(ConfigurationError) -> (rules: SaslSettings, tokenKeys: TokenKeyOptions?) {
         let (mechanisms, setting) = try mechanisms(of: listener)
-        var rules = LoginRules(mechanisms)
+        var rules = SaslSettings(mechanisms)
         let users = settings[Self.key(Self.plainUsers, of: listener)]
         switch (users, mechanisms.contains(.plain)) {
         case (let users?, true): rules.passwords = try passwords(users)

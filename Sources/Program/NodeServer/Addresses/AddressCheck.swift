@@ -79,16 +79,16 @@ struct AddressCheck {
 
     /// Nil if the peer does not respond in time, for example because it runs an older release.
     private func ask(_ peer: NodeID) async -> [String]? {
-        let (answers, answer) = AsyncStream.makeStream(of: [String].self)
-        let forget = node.addresses.ask(peer, toTry: addresses) { answer.yield($0) }
+        let (responses, response) = AsyncStream.makeStream(of: [String].self)
+        let forget = node.addresses.ask(peer, toTry: addresses) { response.yield($0) }
         let patience = Task {
             do { try await Task.sleep(for: Self.patience) } catch { return }
-            answer.finish()
+            response.finish()
         }
         defer {
             forget()
             patience.cancel()
         }
-        return await answers.first { _ in true }
+        return await responses.first { _ in true }
     }
 }

@@ -44,8 +44,8 @@ struct AddressVisitor: Sendable {
         _ visit: Visit, at address: BrokerAddress, of node: NodeID, own: NodeID, clusterID: String, _ now: WallTime
     ) -> String? {
         switch visit {
-        case .answered(let answer):
-            let account = answer.account
+        case .answered(let response):
+            let account = response.account
             guard account.clusterID == clusterID, let found = account.node else { return "\(address) leads to another cluster" }
             if found == node.rawValue { return nil }
             return "\(address) leads to node \(found)\(found == own.rawValue ? " itself" : "")"

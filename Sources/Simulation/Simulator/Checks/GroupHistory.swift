@@ -60,10 +60,10 @@ final class GroupHistory {
 
     /// Checks a successful JoinGroup response.
     /// - Parameter newest: the value of ``newest`` when the request was sent.
-    func joined(_ answer: JoinGroupResponse, life: Life, instance: String?, newest asked: Int32) throws(SimulationFailure) {
-        let generation = answer.generationId
+    func joined(_ response: JoinGroupResponse, life: Life, instance: String?, newest asked: Int32) throws(SimulationFailure) {
+        let generation = response.generationId
         guard generation >= asked else { throw failure("a join comes to generation \(generation) after \(asked) was told of") }
-        let id = answer.memberId
+        let id = response.memberId
         if let other = lives[id], other != life { throw failure("clients \(other.client) and \(life.client) are both member \(id)") }
         if gone.contains(id) { throw failure("\(id) is a member again, and was gone") }
         lives[id] = life
@@ -71,12 +71,12 @@ final class GroupHistory {
             if let former = instances[instance], former != id { gone.insert(former) }
             instances[instance] = id
         }
-        let leader = Self.stable(answer.leader)
+        let leader = Self.stable(response.leader)
         if let other = leaders[generation], other != leader {
             throw failure("generation \(generation) is led by \(other) and by \(leader)")
         }
         leaders[generation] = leader
-        if !answer.members.isEmpty { rosters[generation] = answer.members.map(\.memberId).sorted() }
+        if !response.members.isEmpty { rosters[generation] = response.members.map(\.memberId).sorted() }
         newest = max(newest, generation)
     }
 

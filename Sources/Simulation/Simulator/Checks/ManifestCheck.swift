@@ -49,7 +49,7 @@ enum ManifestCheck {
         let topics = image.topicNamesInOrder.compactMap { image.topics[$0] }
         guard
             cluster.topics.map({ "\($0.name) \($0.id) \($0.partitions)" }) == topics.map({ "\($0.name) \($0.id) \($0.partitions.count)" }),
-            cluster.rules == image.rules.inOrder
+            cluster.rules == image.acls.inOrder
         else { return "the manifest has other topics or ACLs than the cluster" }
         for topic in topics where topic.writesToArchive {
             for record in topic.partitions {

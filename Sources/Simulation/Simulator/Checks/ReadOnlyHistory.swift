@@ -21,7 +21,7 @@ struct ReadOnlyHistory {
     }
 
     /// Whether a replica without a majority may have served a request that was sent at `time`.
-    func mayAnswer(_ group: RaftGroupID, askedAt time: Int64) -> Bool {
+    func mayRespond(_ group: RaftGroupID, requestedAt time: Int64) -> Bool {
         now.values.contains { $0.contains(group) } || ended[group].map { $0 >= time } ?? false
     }
 }

@@ -54,12 +54,12 @@ struct TransactionWatch {
 
     /// The coordinator has acknowledged the commit, or has rejected it.
     func checkEnded(_ description: ObservedTransaction, isCommitted: Bool) throws(SimulationFailure) {
-        let told = isCommitted ? "acknowledged" : "rejected"
+        let reported = isCommitted ? "acknowledged" : "rejected"
         guard let shown = description.transaction, shown.serial >= number else {
-            throw failure("is still open, although its commit was \(told)")
+            throw failure("is still open, although its commit was \(reported)")
         }
         let contradictions: [TransactionImage.Phase] = isCommitted ? [.aborting, .aborted] : [.committing, .committed]
-        if contradictions.contains(shown.phase) { throw failure("is \(shown.phase), although its commit was \(told)") }
+        if contradictions.contains(shown.phase) { throw failure("is \(shown.phase), although its commit was \(reported)") }
     }
 
     private func failure(_ what: String) -> SimulationFailure { SimulationFailure(.safety, "transaction \(number) of \(name) \(what)") }

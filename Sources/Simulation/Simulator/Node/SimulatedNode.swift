@@ -24,9 +24,9 @@ final class SimulatedNode {
     var hasLostHistory = false
     private var random: SeededRandom
     /// One entry per incarnation, to check that none leaks after it has stopped.
-    private(set) var lives: [EndedLife] = []
+    private(set) var lives: [EndedIncarnation] = []
 
-    struct EndedLife {
+    struct EndedIncarnation {
         /// Every component of a node retains the environment, so it stays alive if any of them leaks.
         weak var environment: SimulatedEnvironment?
     }
@@ -119,7 +119,7 @@ final class SimulatedNode {
             observers.append(observer)
         }
         alive = Alive(environment, node, cores, observers)
-        lives.append(EndedLife(environment: environment))
+        lives.append(EndedIncarnation(environment: environment))
         for core in cores.indices { environment.cores.wake(core: core) }
     }
 

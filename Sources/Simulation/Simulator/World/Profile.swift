@@ -38,7 +38,7 @@ struct Profile: Sendable {
 
     var traffic = Traffic()
 
-    var misfortunes = Misfortune.allCases
+    var misfortunes = NodeFault.allCases
     /// The longest pause between two faults; nil disables them.
     var faultPause: Duration?
     /// How long a node stays down, at most.

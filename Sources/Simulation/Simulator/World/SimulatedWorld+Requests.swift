@@ -14,7 +14,7 @@ extension SimulatedWorld {
         let leaders = alive.node.gateway.leaders
         let node = nodes[index].configuration.id
         let shared = alive.node.gateway
-        @Sendable func answer(_ outcome: SimulatedResponse.Outcome) {
+        @Sendable func respond(_ outcome: SimulatedResponse.Outcome) {
             // A node that has crashed or lost power sends nothing.
             guard environment.crashReason == nil, !environment.simulatedDisk.isDead else { return }
             let reply = SimulatedResponse(client: request.client, number: request.number, from: index, outcome: outcome)
@@ -22,21 +22,21 @@ extension SimulatedWorld {
         }
         shared.inboxes[shared.owner(of: request.group)].post { core in
             switch request.operation {
-            case .append(let batch): core.partitions.engine.append(batch, to: request.group) { answer(.append($0)) }
-            case .endTransaction(let end): core.partitions.engine.endTransaction(end, in: request.group) { answer(.endTransaction($0)) }
+            case .append(let batch): core.partitions.engine.append(batch, to: request.group) { respond(.append($0)) }
+            case .endTransaction(let end): core.partitions.engine.endTransaction(end, in: request.group) { respond(.endTransaction($0)) }
             case .transaction(let call):
                 guard let shard = core.transactions[request.group] else {
-                    return answer(.transaction(.failure(.notCoordinator(leader: nil))))
+                    return respond(.transaction(.failure(.notCoordinator(leader: nil))))
                 }
-                call.perform(on: shard) { answer(.transaction($0)) }
+                call.perform(on: shard) { respond(.transaction($0)) }
             case .read(let read):
                 core.partitions.engine.read(read, from: request.group) { result in
-                    answer(.read(result.flatMap { $0.inMemory }))
+                    respond(.read(result.flatMap { $0.inMemory }))
                 }
-            case .offset(let query): core.partitions.engine.offset(query, in: request.group) { answer(.offset($0)) }
+            case .offset(let query): core.partitions.engine.offset(query, in: request.group) { respond(.offset($0)) }
             case .deleteRecords(let before):
-                core.partitions.engine.deleteRecords(before: before, in: request.group) { answer(.deleteRecords($0)) }
-            case .leader: answer(.leader(leaders.leader(of: request.group) ?? leaders.readOnlyServer(of: request.group, on: node)))
+                core.partitions.engine.deleteRecords(before: before, in: request.group) { respond(.deleteRecords($0)) }
+            case .leader: respond(.leader(leaders.leader(of: request.group) ?? leaders.readOnlyServer(of: request.group, on: node)))
             }
         }
     }

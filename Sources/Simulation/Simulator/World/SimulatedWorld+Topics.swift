@@ -166,7 +166,7 @@ extension SimulatedWorld {
         for node in 0..<nodes {
             for _ in 0..<profile.traffic.watchers { add { TopicWatcher(index: $0, node: node, nodes: nodes, random: $1) } }
         }
-        for rules in profile.traffic.guests > 0 ? [KeptRights(), KeptQuotas()] as [any KeptRules] : [] {
+        for rules in profile.traffic.guests > 0 ? [KeptAcls(), KeptQuotas()] as [any KeptRules] : [] {
             add { RuleKeeper(index: $0, of: rules, nodes: nodes, random: $1) }
             for node in 0..<nodes {
                 for _ in 0..<profile.traffic.guests { add { Guest(index: $0, of: rules, node: node, nodes: nodes, random: $1) } }

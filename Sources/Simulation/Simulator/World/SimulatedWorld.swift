@@ -27,7 +27,7 @@ final class SimulatedWorld {
     var faultRandom: SeededRandom
     var isCalm: Bool { queue.isCalm }
     /// The time from which nodes must respond to requests promptly; nil while faults are injected.
-    var answersDue: Int64?
+    var responsesDue: Int64?
     /// Nodes that start after this time run a release that supports a newer feature level.
     private let upgradeAt: Int64
     /// Whether a node has lost its disk.

@@ -122,7 +122,7 @@ extension ClusterManifest {
             return topic
         }
         groups = image.groupConfigs.inOrder.map { GroupSettings(group: $0.name, configs: $0.value) }
-        rules = Array(image.rules.inOrder)
+        rules = Array(image.acls.inOrder)
         quotas = image.quotas.matching().map { EntityQuotas(entity: $0.entity, values: $0.quotas) }
         guard broker[BrokerConfigs.archiveUsersEnable] else { return }
         for user in image.users.inOrder {

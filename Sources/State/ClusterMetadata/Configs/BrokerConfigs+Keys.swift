@@ -143,7 +143,7 @@ extension BrokerConfigs {
         "authorizer.trial", .boolean, "false", .any,
         "Whether authorization runs as a dry run: nothing is denied, and martlet acls refused lists what would be denied.")
     package static let securityDowngradeEnable = key(
-        "security.downgrade.enable", .boolean, "false", .any, .ofCluster, isToldOnlyWhenSet: true,
+        "security.downgrade.enable", .boolean, "false", .any, .ofCluster, isListedOnlyWhenSet: true,
         "Whether nodes serve clients although they do not enforce the cluster's ACLs, or have a listener with a weaker protocol. Set it before the rolling restart that turns ACLs off. The cluster resets it when all nodes agree again."
     )
     package static let quotaWindowNum = start(
@@ -181,7 +181,7 @@ extension BrokerConfigs {
         "follower.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0),
         "Bytes per second that a node's follower.replication.throttled.replicas fetch while they are catching up.")
     package static let catchUpRate = key(
-        "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isToldOnlyWhenSet: true,
+        "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isListedOnlyWhenSet: true,
         "Bytes per second that a node fetches for all its replicas that are catching up. Each core gets an equal share.")
     package static let logRetentionCheckInterval = start(
         "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
@@ -190,19 +190,19 @@ extension BrokerConfigs {
     // MARK: Tiered storage
 
     package static let archiveID = key(
-        "archive.id", .string, "", .any, .ofCluster, isToldOnlyWhenSet: true,
+        "archive.id", .string, "", .any, .ofCluster, isListedOnlyWhenSet: true,
         "The id of the archive that the cluster owns. The controller sets it. A node whose prefix holds another archive, or none, writes nothing there. Delete it to begin a new archive."
     )
     package static let archiveTakeoverEpoch = key(
-        "archive.takeover.epoch", .optionalInt, nil, .atLeast(0), .ofCluster, isToldOnlyWhenSet: true,
+        "archive.takeover.epoch", .optionalInt, nil, .atLeast(0), .ofCluster, isListedOnlyWhenSet: true,
         "Set by `martlet archive reclaim`: the owner epoch after which this cluster continues the archive from its own state. 0 lets it claim an empty prefix. The controller then removes it."
     )
     package static let archiveRestore = key(
-        "archive.restore", .string, "", .any, .ofCluster, isToldOnlyWhenSet: true,
+        "archive.restore", .string, "", .any, .ofCluster, isListedOnlyWhenSet: true,
         "Set by `martlet archive restore` until it has finished. Consumers of the restored topics wait for their offsets, and no topic is created automatically. Delete it to abandon the restore."
     )
     package static let archiveUsersEnable = key(
-        "archive.users.enable", .boolean, "true", .any, .dynamic, isToldOnlyWhenSet: true,
+        "archive.users.enable", .boolean, "true", .any, .dynamic, isListedOnlyWhenSet: true,
         "Whether the archive's manifest has the users' SCRAM credentials, so that a restore can recreate them. They are salted hashes, but whoever can read them can test guesses of the passwords."
     )
 
@@ -357,10 +357,10 @@ extension BrokerConfigs {
 
     private static func key<Value>(
         _ name: String, _ type: ConfigType<Value>, _ value: String?, _ rule: ConfigRule, _ update: ConfigDefinition.Update,
-        isToldOnlyWhenSet: Bool = false, _ documentation: String
+        isListedOnlyWhenSet: Bool = false, _ documentation: String
     ) -> BrokerKey<Value> {
         var config = ConfigDefinition(name, type.kind, value, rule, .honoured, update, documentation)
-        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        config.isListedOnlyWhenSet = isListedOnlyWhenSet
         return BrokerKey<Value>(config, config, type)
     }
 }

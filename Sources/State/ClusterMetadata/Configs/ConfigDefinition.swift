@@ -31,7 +31,7 @@ package struct ConfigDefinition: Sendable {
     /// The description in DescribeConfigs and in the documentation.
     package var documentation: String
     /// Whether DescribeConfigs omits the setting unless it is set. Kafka does that for some settings, and its tools expect the same list.
-    package var isToldOnlyWhenSet = false
+    package var isListedOnlyWhenSet = false
 
     package init(
         _ name: String, _ kind: ConfigKind, _ defaultValue: String?, _ rule: ConfigRule = .any, _ effect: Effect = .stored,

@@ -26,7 +26,7 @@ extension MetadataImage {
     /// A topic's settings as one node sees them, sorted by name. `own` are the values that the topic sets.
     package func describe(topicConfigs own: [String: String], node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
-        return TopicConfigs.all.filter { !$0.config.isToldOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
+        return TopicConfigs.all.filter { !$0.config.isListedOnlyWhenSet || own[$0.config.name] != nil }.map { definition in
             let name = definition.config.name
             var synonyms: [ConfigValue.Synonym] = []
             if let value = own[name] { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .topic)) }
@@ -45,8 +45,8 @@ extension MetadataImage {
     /// A node's settings, sorted by name.
     package func describe(brokerConfigsOf node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let settings = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
-        let told = BrokerConfigs.all.filter { !$0.isToldOnlyWhenSet || settings.explicitText($0.name) != nil }
-        return told.map { definition in
+        let reported = BrokerConfigs.all.filter { !$0.isListedOnlyWhenSet || settings.explicitText($0.name) != nil }
+        return reported.map { definition in
             let synonyms = self.synonyms(ofBroker: definition.name, node: node, staticConfigs: staticConfigs)
             return ConfigValue(
                 definition: definition, value: synonyms.first?.value, source: synonyms.first?.source ?? .default, synonyms: synonyms)
@@ -57,7 +57,7 @@ extension MetadataImage {
     package func describe(groupConfigsOf group: String, node: NodeID, staticConfigs: [String: String]) -> [ConfigValue] {
         let own = groupConfigs[group] ?? [:]
         let all = GroupConfigs.all(in: self, node: node, staticConfigs: staticConfigs)
-        return all.filter { !$0.isToldOnlyWhenSet || own[$0.name] != nil }.map { definition in
+        return all.filter { !$0.isListedOnlyWhenSet || own[$0.name] != nil }.map { definition in
             let name = definition.name
             var synonyms: [ConfigValue.Synonym] = []
             if let value = own[name] { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .group)) }

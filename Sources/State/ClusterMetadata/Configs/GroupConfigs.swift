@@ -66,7 +66,7 @@ package enum GroupConfigs {
     }
 
     private static let entries: [Entry] = [
-        consumer(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isToldOnlyWhenSet: true),
+        consumer(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
         consumer(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
         consumer(sessionTimeout, "The session timeout of this consumer group's members."),
         stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
@@ -85,9 +85,9 @@ package enum GroupConfigs {
         stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
-    private static func consumer(_ key: Key, _ documentation: String, isToldOnlyWhenSet: Bool = false) -> Entry {
+    private static func consumer(_ key: Key, _ documentation: String, isListedOnlyWhenSet: Bool = false) -> Entry {
         var config = ConfigDefinition(key.name, .int, nil, .atLeast(1), .honoured, .dynamic, documentation)
-        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        config.isListedOnlyWhenSet = isListedOnlyWhenSet
         return Entry(config: config, broker: (key.value.name, key.low.name, key.high.name))
     }
 

@@ -5,7 +5,7 @@ import KafkaProtocol
 extension TopicConfigs {
     /// `.ofNode` keeps it when AlterConfigs replaces all of a topic's settings: such a client does not know this one.
     package static let archiveOrigin = key(
-        "archive.origin", .string, "", .any, broker: nil, update: .ofNode, isToldOnlyWhenSet: true,
+        "archive.origin", .string, "", .any, broker: nil, update: .ofNode, isListedOnlyWhenSet: true,
         "The topic of an earlier cluster whose archived records this topic was restored from. Set by `martlet archive restore`.")
     package static let cleanupPolicy = key(
         "cleanup.policy", .list, "delete", .listOf(["compact", "delete"]), broker: "log.cleanup.policy",
@@ -49,7 +49,7 @@ extension TopicConfigs {
     package static let maxDecompressedMessageBytes = key(
         "max.decompressed.message.bytes", .int, "\(TopicSettingDefaults.maxDecompressedMessageBytes)",
         .within(0, Int64(TopicSettingDefaults.maxDecompressedMessageBytes)), broker: "max.decompressed.message.bytes",
-        isToldOnlyWhenSet: true,
+        isListedOnlyWhenSet: true,
         "The maximum size of a record in a compressed batch after decompression, in bytes. A batch with a larger record is rejected (INVALID_RECORD)."
     )
     package static let maxMessageBytes = key(
@@ -89,7 +89,7 @@ extension TopicConfigs {
         coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
         "The time after which a segment is deleted, counted from its newest record. -1: never.")
     package static let seaweedmqTopic = key(
-        "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isToldOnlyWhenSet: true,
+        "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isListedOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
     package static let segmentBytes = key(
         "segment.bytes", .int, "\(TopicSettingDefaults.segmentBytes)", .atLeast(1 << 20), broker: "log.segment.bytes",
@@ -128,10 +128,10 @@ extension TopicConfigs {
             "preallocate", .boolean, "false", broker: "log.preallocate",
             "Whether the file of a new segment is preallocated at its full size."),
         stored(
-            "remote.copy.lag.bytes", .long, "-1", .atLeast(-1), broker: "log.remote.copy.lag.bytes", isToldOnlyWhenSet: true,
+            "remote.copy.lag.bytes", .long, "-1", .atLeast(-1), broker: "log.remote.copy.lag.bytes", isListedOnlyWhenSet: true,
             "In Kafka, the bytes of newer records after which a segment is uploaded. Martlet delays no upload, because restores need them."),
         stored(
-            "remote.copy.lag.ms", .long, "0", .atLeast(-1), broker: "log.remote.copy.lag.ms", isToldOnlyWhenSet: true,
+            "remote.copy.lag.ms", .long, "0", .atLeast(-1), broker: "log.remote.copy.lag.ms", isListedOnlyWhenSet: true,
             "In Kafka, the age at which a segment is uploaded. Martlet uploads within limits.archive.delay-max-ms."),
         stored(
             "segment.index.bytes", .int, "10485760", .atLeast(4), broker: "log.index.size.max.bytes",
@@ -150,20 +150,20 @@ extension TopicConfigs {
 
     private static func key<Value>(
         _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, broker: String?,
-        coarser: [(name: String, unit: Int64)] = [], update: ConfigDefinition.Update = .dynamic, isToldOnlyWhenSet: Bool = false,
+        coarser: [(name: String, unit: Int64)] = [], update: ConfigDefinition.Update = .dynamic, isListedOnlyWhenSet: Bool = false,
         _ documentation: String
     ) -> TopicKey<Value> {
         var config = ConfigDefinition(name, type.kind, value, rule, .honoured, update, documentation)
-        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        config.isListedOnlyWhenSet = isListedOnlyWhenSet
         return TopicKey<Value>(Definition(config: config, brokerName: broker, coarser: coarser), config, type)
     }
 
     private static func stored(
         _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule = .any, broker: String?,
-        coarser: [(name: String, unit: Int64)] = [], isToldOnlyWhenSet: Bool = false, _ documentation: String
+        coarser: [(name: String, unit: Int64)] = [], isListedOnlyWhenSet: Bool = false, _ documentation: String
     ) -> Definition {
         var config = ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation)
-        config.isToldOnlyWhenSet = isToldOnlyWhenSet
+        config.isListedOnlyWhenSet = isListedOnlyWhenSet
         return Definition(config: config, brokerName: broker, coarser: coarser)
     }
 }

@@ -34,7 +34,7 @@ struct Delegation {
         var seen = 0
         /// The number of the latest request. Responses to earlier ones are ignored.
         var number: UInt64 = 0
-        var askedAt: Instant?
+        var requestedAt: Instant?
         var askedOf: NodeID?
         /// For an operation without commands: the version that the controller confirmed as the latest.
         var confirmed: UInt64?
@@ -107,7 +107,7 @@ struct Delegation {
                 }
             }
             if operation.deadline <= now {
-                let isOpen = attempt.map { !$0.commands.isEmpty && $0.askedAt != nil } ?? false
+                let isOpen = attempt.map { !$0.commands.isEmpty && $0.requestedAt != nil } ?? false
                 finish(.failure(isOpen ? .outcomeUnknown : .notController(leader: leader)))
                 continue
             }
@@ -122,9 +122,9 @@ struct Delegation {
             self.attempt
             ?? Attempt(version: image.version, commands: operation.decide(image).map { $0.encoded(at: image.featureLevel) })
         defer { self.attempt = attempt }
-        if let asked = attempt.askedAt, attempt.askedOf == leader, now - asked < Self.patience { return nil }
+        if let asked = attempt.requestedAt, attempt.askedOf == leader, now - asked < Self.patience { return nil }
         guard attempt.seen == 0, attempt.confirmed == nil else { return nil }
-        attempt.askedAt = now
+        attempt.requestedAt = now
         attempt.askedOf = leader
         attempt.number = nextNumber
         nextNumber += 1
@@ -137,7 +137,7 @@ struct Delegation {
     func due(at now: Instant) -> Instant? {
         guard let operation = waiting.first else { return nil }
         // If the retry time has passed, the operation is waiting for a leader or for the log.
-        let again = (attempt?.askedAt ?? now) + Self.patience
+        let again = (attempt?.requestedAt ?? now) + Self.patience
         return min(operation.deadline, again > now ? again : now + Self.patience)
     }
 

@@ -85,12 +85,12 @@ extension MetadataCommand {
             writer.int(mechanism.rawValue)
             writer.flag(credential != nil)
             if let credential { writer.credential(credential) }
-        case .addRules(let rules):
+        case .addRules(let acls):
             begin(.addRules)
-            writer.list(rules) { $0.rule($1) }
-        case .removeRules(let rules):
+            writer.list(acls) { $0.rule($1) }
+        case .removeRules(let acls):
             begin(.removeRules)
-            writer.list(rules) { $0.rule($1) }
+            writer.list(acls) { $0.rule($1) }
         case .setQuotas(let entity, let changes):
             begin(.setQuotas)
             writer.quotaEntity(entity)

@@ -69,7 +69,7 @@ extension MetadataImage {
                 }
             }
         }
-        if format >= 7 { writer.list(rules.inOrder) { $0.rule($1) } }
+        if format >= 7 { writer.list(acls.inOrder) { $0.rule($1) } }
         if format >= 8 {
             writer.list(quotas.matching()) { writer, item in
                 writer.quotaEntity(item.entity)
@@ -138,8 +138,8 @@ extension MetadataImage {
             for (mechanism, credential) in credentials { self.users[user, default: [:]][mechanism] = credential }
         }
         guard format >= 7 else { return }
-        for rule in try reader.rules() { rules.insert(rule) }
-        rulesVersion = version
+        for rule in try reader.rules() { acls.insert(rule) }
+        aclsVersion = version
         guard format >= 8 else { return }
         let quotas = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
             let entity = try reader.quotaEntity()

@@ -79,18 +79,18 @@ package final class MetadataMachine: StateMachine {
             return done(.failure(.refused(error)))
         }
         let seen = leadership?.lastProposed ?? .zero
-        guard decision.commands.isEmpty, mutant != .controllerUnconfirmed else { return answer(decision.value, after: seen, done) }
+        guard decision.commands.isEmpty, mutant != .controllerUnconfirmed else { return respond(decision.value, after: seen, done) }
         // Another node may lead by now. The commit of an earlier proposal does not rule that out: its acknowledgements may predate this
         // request.
         let term = replica.term
         replica.confirmLeadership { [unowned self] confirmed in
             guard confirmed, isLeading, replica.term == term else { return done(.failure(.notController(leader: replica.leader?.node))) }
-            answer(decision.value, after: seen, done)
+            respond(decision.value, after: seen, done)
         }
     }
 
     /// Responds once the entry at `index` is applied.
-    private func answer<Value>(_ value: Value, after index: LogIndex, _ done: @escaping (Result<Value, MetadataError>) -> Void) {
+    private func respond<Value>(_ value: Value, after index: LogIndex, _ done: @escaping (Result<Value, MetadataError>) -> Void) {
         guard index > replica.applied else { return done(.success(value)) }
         // Later operations may have been queued while leadership was being confirmed.
         let place = leadership?.waiting.lastIndex { $0.index <= index }.map { $0 + 1 } ?? 0
@@ -123,13 +123,13 @@ package final class MetadataMachine: StateMachine {
         }
         if image.version != version { cell.publish(image) }
         if !delta.isEmpty { changed(delta, image) }
-        if let last = entries.last { answer(through: last.index) }
+        if let last = entries.last { respond(through: last.index) }
         return entries.count
     }
 
     /// Completes the waiting operations by index alone. That is safe: if another leader overwrites this node's entries,
     /// ``roleChanged(_:at:)`` fails the waiting operations in the turn that journals the new entries, before they are applied.
-    private func answer(through index: LogIndex) {
+    private func respond(through index: LogIndex) {
         while let first = leadership?.waiting.first, first.index <= index {
             leadership?.waiting.removeFirst()
             first.done(.success(()))

@@ -157,8 +157,8 @@ final class ConsumerGroupTable {
 
     func failHeartbeat(of member: LiveConsumer, in group: LiveConsumerGroup, with code: ErrorCode, _ decision: inout GroupDecision) {
         switch group.takeHeartbeat(of: member) {
-        case .consumer(let open): decision.answer(open.reply, .failed(MemberRefusal(code, "The member is no longer in the group.")))
-        case .classic(let parked): decision.answerHeartbeat(parked.reply, code)
+        case .consumer(let open): decision.respond(open.reply, .failed(MemberRefusal(code, "The member is no longer in the group.")))
+        case .classic(let parked): decision.respondToHeartbeat(parked.reply, code)
         case nil: break
         }
     }

@@ -123,7 +123,7 @@ struct ConsumerRoster {
     ///   that the slowest library needs to reconnect.
     func disconnected(_ member: LiveConsumer, in group: LiveConsumerGroup, closedAt: Instant, isGone: Bool) {
         let limits = state.limits
-        let interval = member.pace.told ?? member.classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
+        let interval = member.pace.advertised ?? member.classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
         let due = (isGone ? member.lastSeen : closedAt) + interval + limits.disconnectReturn
         let until = max(due, closedAt + (isGone ? limits.disconnectGrace : max(limits.disconnectGrace, limits.reconnectWait)))
         member.absence = (closedAt, min(until, member.absence?.until ?? until))

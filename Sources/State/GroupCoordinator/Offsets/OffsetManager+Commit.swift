@@ -74,7 +74,7 @@ extension OffsetManager {
             for topic in unidentified { origins.record(topic.name, of: request.groupId, &decision) }
             if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     /// Do not keep the result across a commit, which would then copy the table.

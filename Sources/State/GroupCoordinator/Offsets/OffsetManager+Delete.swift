@@ -14,11 +14,11 @@ extension OffsetManager {
         var response = OffsetDeleteResponse()
         if request.groupId.isEmpty {
             response.errorCode = .invalidGroupId
-            return decision.answer(reply, response)
+            return decision.respond(reply, response)
         }
         if let error = memberships.validateOffsetDeletion(in: request.groupId) {
             response.errorCode = error
-            return decision.answer(reply, response)
+            return decision.respond(reply, response)
         }
         let group = state.image.groups[request.groupId] ?? GroupImage()
         let subscription = group.membership.subscription
@@ -41,6 +41,6 @@ extension OffsetManager {
         }
         history.noteRemoval(.deleted, of: removed, from: request.groupId, by: client, &decision)
         if !removed.isEmpty { state.log(.offsetsRemoved(removed), of: request.groupId, in: &decision) }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 }

@@ -17,18 +17,18 @@ extension OffsetManager {
         response.groupId = request.groupId
         if let error = memberships.validateFetch(from: request.groupId, member: request.memberId, epoch: request.memberEpoch) {
             response.errorCode = error
-            return decision.answer(reply, response)
+            return decision.respond(reply, response)
         }
         let offsets = offsetTable(of: request.groupId)
         if let topics = request.topics {
             response.topics = topics.map { asked in
-                Self.answer(asked, offsets[asked.name].flatMap { $0.isDeleted(in: state.catalog) ? nil : $0 })
+                Self.makeResponse(asked, offsets[asked.name].flatMap { $0.isDeleted(in: state.catalog) ? nil : $0 })
             }
         } else {
-            response.topics = offsets.withoutDeletedTopics(in: state.catalog).topics.map(Self.answer)
+            response.topics = offsets.withoutDeletedTopics(in: state.catalog).topics.map(Self.makeResponse)
         }
         if requireStable { refuseUnstable(&response) }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     private func refuseUnstable(_ response: inout OffsetFetchResponse.OffsetFetchResponseGroup) {
@@ -39,37 +39,37 @@ extension OffsetManager {
             for place in response.topics[topic].partitions.indices {
                 let index = response.topics[topic].partitions[place].partitionIndex
                 guard open.has(group, name, index) else { continue }
-                response.topics[topic].partitions[place] = Self.answer(index, nil)
+                response.topics[topic].partitions[place] = Self.makeResponse(index, nil)
                 response.topics[topic].partitions[place].errorCode = .unstableOffsetCommit
             }
         }
     }
 
-    private static func answer(
+    private static func makeResponse(
         _ asked: OffsetFetchRequest.OffsetFetchRequestTopics, _ topic: OffsetTable.Topic?
     ) -> OffsetFetchResponse.OffsetFetchResponseTopics {
-        var answer = OffsetFetchResponse.OffsetFetchResponseTopics()
-        answer.name = asked.name
-        answer.topicId = asked.topicId
-        answer.partitions = asked.partitionIndexes.map { partition in
-            Self.answer(partition, topic?.index(of: partition).flatMap { topic?.partitions[$0].offset })
+        var response = OffsetFetchResponse.OffsetFetchResponseTopics()
+        response.name = asked.name
+        response.topicId = asked.topicId
+        response.partitions = asked.partitionIndexes.map { partition in
+            Self.makeResponse(partition, topic?.index(of: partition).flatMap { topic?.partitions[$0].offset })
         }
-        return answer
+        return response
     }
 
-    private static func answer(_ topic: OffsetTable.Topic) -> OffsetFetchResponse.OffsetFetchResponseTopics {
-        var answer = OffsetFetchResponse.OffsetFetchResponseTopics()
-        answer.name = topic.name
-        answer.partitions = topic.partitions.map { Self.answer($0.partition, $0.offset) }
-        return answer
+    private static func makeResponse(_ topic: OffsetTable.Topic) -> OffsetFetchResponse.OffsetFetchResponseTopics {
+        var response = OffsetFetchResponse.OffsetFetchResponseTopics()
+        response.name = topic.name
+        response.partitions = topic.partitions.map { Self.makeResponse($0.partition, $0.offset) }
+        return response
     }
 
-    private static func answer(_ partition: Int32, _ offset: CommittedOffset?) -> OffsetFetchResponse.OffsetFetchResponsePartitions {
-        var answer = OffsetFetchResponse.OffsetFetchResponsePartitions()
-        answer.partitionIndex = partition
-        answer.committedOffset = offset?.offset ?? -1
-        answer.committedLeaderEpoch = offset?.leaderEpoch ?? -1
-        answer.metadata = offset?.metadata ?? ""
-        return answer
+    private static func makeResponse(_ partition: Int32, _ offset: CommittedOffset?) -> OffsetFetchResponse.OffsetFetchResponsePartitions {
+        var response = OffsetFetchResponse.OffsetFetchResponsePartitions()
+        response.partitionIndex = partition
+        response.committedOffset = offset?.offset ?? -1
+        response.committedLeaderEpoch = offset?.leaderEpoch ?? -1
+        response.metadata = offset?.metadata ?? ""
+        return response
     }
 }

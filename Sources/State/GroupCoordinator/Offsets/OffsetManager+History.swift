@@ -14,7 +14,7 @@ extension OffsetManager {
     ) {
         var response = OffsetFetchResponse.OffsetFetchResponseGroup()
         response.groupId = group
-        guard history.isSupported(decision) else { return decision.answer(reply, response) }
+        guard history.isSupported(decision) else { return decision.respond(reply, response) }
         response.historyRetentionMs = state.settings.historyRetentionMilliseconds
         response.isHistoryShortOfMemory = history.isShortOfMemory
         do throws(EntryCodingError) {
@@ -24,7 +24,7 @@ extension OffsetManager {
         } catch {
             (response.errorCode, response.history) = (.unknownServerError, [])
         }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     private static func currentEntry(_ table: OffsetTable, at now: WallTime) -> OffsetFetchResponse.HistoryEntry {

@@ -78,7 +78,7 @@ extension OffsetManager {
                 state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     private func pendingTable(of group: String, by producer: Int64) -> OffsetTable {
@@ -133,13 +133,13 @@ extension OffsetManager {
                 state.memory.removePendingOffsets(of: name, by: transaction.producerID)
             }
         }
-        decision.answer(reply, ())
+        decision.respond(reply, ())
         for early in earlyOffsets.removeValue(forKey: transaction.producerID) ?? [] { early.commit(self, &decision) }
     }
 
     /// Whether the producer has pending offsets in this shard.
     package func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout GroupDecision) {
-        decision.answer(reply, state.image.transactional.open(of: producer) != nil)
+        decision.respond(reply, state.image.transactional.open(of: producer) != nil)
     }
 
     /// - Parameter now: only requests that have timed out by then fail.

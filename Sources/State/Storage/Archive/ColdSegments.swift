@@ -133,7 +133,7 @@ package final class ColdSegments {
             if bytes < segment.size || known.position > 0 { job.part = (offset, Int(bytes), known) }
         }
         downloads[key] = Download(size: job.part.map { Int64($0.bytes) } ?? segment.size)
-        partition.replica.offCore(on: partition.environment.retrievalLane) { [job] in
+        partition.replica.runOnWorker(on: partition.environment.retrievalLane) { [job] in
             job.run()
         } done: { [self] outcome in
             finishDownload(key, of: partition, with: outcome)

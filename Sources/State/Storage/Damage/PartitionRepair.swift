@@ -82,7 +82,7 @@ final class PartitionRepair {
 
     private func recheck(_ damage: SegmentDamage) {
         guard !isRewriting, let recheck = partition.log.recheck(damage) else { return finishProbe(damage, isRepairable: false) }
-        partition.replica.offCore { () -> Result<Void, RecordLogError> in
+        partition.replica.runOnWorker { () -> Result<Void, RecordLogError> in
             Result { () throws(RecordLogError) in try recheck.run() }
         } done: { [self] result in
             if case .success = result, !partition.isRemoved {
@@ -147,7 +147,7 @@ final class PartitionRepair {
     ) {
         // The files of a deleted partition are removed after the jobs that are waiting now, so no further job may create one.
         guard !repair.isStopped else { return abandon(repair, nil) }
-        partition.replica.offCore(on: partition.environment.cleaningLane) { () -> (SegmentRepair, RecordLogError?) in
+        partition.replica.runOnWorker(on: partition.environment.cleaningLane) { () -> (SegmentRepair, RecordLogError?) in
             var repair = repair
             do throws(RecordLogError) { try work(&repair) } catch { return (repair, error) }
             return (repair, nil)
@@ -173,7 +173,7 @@ final class PartitionRepair {
         nextRewrite = now + .milliseconds(300 << min(failedRewrites, 10))
         failedRewrites += 1
         guard !partition.isRemoved else { return endRewrite() }
-        partition.replica.offCore(on: partition.environment.cleaningLane) { () -> Result<Void, RecordLogError> in
+        partition.replica.runOnWorker(on: partition.environment.cleaningLane) { () -> Result<Void, RecordLogError> in
             Result { () throws(RecordLogError) in try repair.discard() }
         } done: { [self] discarded in
             if case .failure(let error) = discarded { partition.environment.log(.warning, "\(partition.name): \(error)") }

@@ -31,7 +31,7 @@ package final class PartitionScrub {
             guard verified.bytes > 0 else { return done(.finished) }
             return compare(with: ReplicaChecksums(partition: partition, peers: disputes.peers).others[...], done)
         }
-        partition.replica.offCore(on: partition.environment.backgroundLane) { () -> ScrubStep in
+        partition.replica.runOnWorker(on: partition.environment.backgroundLane) { () -> ScrubStep in
             var step = step
             step.run(bytesMax: bytesMax)
             return step
@@ -70,7 +70,7 @@ package final class PartitionScrub {
     private func checkManifest(_ done: @escaping (Outcome) -> Void) {
         place = partition.log.scrubStart
         guard let check = partition.log.manifestCheck else { return done(.read(bytes: 0)) }
-        partition.replica.offCore(on: partition.environment.backgroundLane) { () -> Result<Void, RecordLogError> in
+        partition.replica.runOnWorker(on: partition.environment.backgroundLane) { () -> Result<Void, RecordLogError> in
             Result(catching: check)
         } done: { [self] result in
             guard case .failure(let error) = result, !error.isShortage, !partition.isRemoved else { return done(.read(bytes: 0)) }

@@ -161,7 +161,7 @@ final class PartitionState {
         _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found, on replica: Replica,
         done: @escaping (Result<Found, RecordLogError>) -> Void
     ) {
-        replica.offCore { () -> (LogSearch, Result<Found, RecordLogError>) in
+        replica.runOnWorker { () -> (LogSearch, Result<Found, RecordLogError>) in
             var search = search
             let found: Result<Found, RecordLogError>
             do throws(RecordLogError) { found = .success(try look(&search)) } catch { found = .failure(error) }

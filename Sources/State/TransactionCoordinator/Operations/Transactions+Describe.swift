@@ -28,7 +28,7 @@ package struct PendingParticipants: Equatable, Sendable {
 extension Transactions {
     /// Serves DescribeTransactions. Responds with nil if the id is unknown or has expired.
     package func describe(_ name: String, reply: @escaping Reply<TransactionImage?>, _ decision: inout TransactionDecision) {
-        decision.answer(reply, image.transactions[name].map { carried.shown(name, $0) })
+        decision.respond(reply, image.transactions[name].map { carried.shown(name, $0) })
     }
 
     /// All transactional ids as clients see them.
@@ -57,7 +57,7 @@ extension Transactions {
                 found.append(PendingParticipants(producerID: id, epochMin: epoch, numberMin: number, participants: participants))
             }
         }
-        decision.answer(reply, found.sorted { $0.producerID < $1.producerID })
+        decision.respond(reply, found.sorted { $0.producerID < $1.producerID })
     }
 
     /// ListTransactions.
@@ -71,6 +71,6 @@ extension Transactions {
             guard isAsked(transaction) else { continue }
             found.append(ListedTransaction(name: name, producerID: transaction.producer.id, phase: transaction.phase))
         }
-        decision.answer(reply, found)
+        decision.respond(reply, found)
     }
 }

@@ -8,7 +8,7 @@ extension Transactions {
     /// - Parameter raisesEpoch: the producer gets a new epoch for its next transaction (KIP-890), so that a late request of this
     ///   transaction cannot become part of the next. Such a producer may also abort a transaction that it never began, as a precaution.
     package func end(
-        _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerAnswer>,
+        _ name: String, _ producer: ProducerIdentity, commits: Bool, raisesEpoch: Bool, reply: @escaping Reply<ProducerResult>,
         _ decision: inout TransactionDecision
     ) {
         recoveryFence.fenceIfRestored(&decision)
@@ -17,7 +17,7 @@ extension Transactions {
         // The client is retrying because the response was lost.
         let isRepeated = raisesEpoch && current?.former == producer
         switch find(name, isRepeated ? current?.producer ?? producer : producer) {
-        case .failure(let error): return decision.answer(reply, .failure(error))
+        case .failure(let error): return decision.respond(reply, .failure(error))
         case .success(let found): known = found
         }
         // With the current epoch, an abort is for the next transaction even if that has no participants yet.
@@ -33,28 +33,28 @@ extension Transactions {
         switch known.phase {
         case _ where isRepeated && carried.hasBegun(name), .ongoing,
             .empty where isRepeated:
-            decision.answer(reply, .failure(.producerFenced))
+            decision.respond(reply, .failure(.producerFenced))
         case .committing, .aborting:
             let isSame = commits == (known.phase == .committing)
-            decision.answer(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
+            decision.respond(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
         case .committed where commits && isRepeated == raisesEpoch, .aborted where !commits && isRepeated == raisesEpoch:
             if mutant == .staleCommitAcknowledged { return decision.answerUnconfirmed(reply, .success(known.producer)) }
-            decision.answer(reply, .success(known.producer))
-        case .empty, .committed, .aborted: decision.answer(reply, .failure(.invalidTxnState))
+            decision.respond(reply, .success(known.producer))
+        case .empty, .committed, .aborted: decision.respond(reply, .failure(.invalidTxnState))
         }
     }
 
     private func end(
-        _ known: TransactionImage, _ name: String, commits: Bool, raisesEpoch: Bool, _ reply: @escaping Reply<ProducerAnswer>,
+        _ known: TransactionImage, _ name: String, commits: Bool, raisesEpoch: Bool, _ reply: @escaping Reply<ProducerResult>,
         _ decision: inout TransactionDecision
     ) {
         guard raisesEpoch else {
             beginEnding(commits: commits, name, known, endedAs: known.producer, next: known.producer, former: known.former, &decision)
-            return decision.answer(reply, .success(known.producer))
+            return decision.respond(reply, .success(known.producer))
         }
-        guard let next = successor(of: known.producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
+        guard let next = successor(of: known.producer) else { return decision.respond(reply, .failure(.coordinatorLoadInProgress)) }
         beginEnding(commits: commits, name, known, endedAs: known.producer.next, next: next, former: known.producer, &decision)
-        decision.answer(reply, .success(next))
+        decision.respond(reply, .success(next))
     }
 
     /// Logs the commit or abort, and emits the effect that sends its markers.

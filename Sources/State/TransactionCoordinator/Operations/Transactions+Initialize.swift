@@ -3,7 +3,7 @@ import Environment
 package import KafkaProtocol
 
 /// The identity that a producer must use from now on, or an error.
-package typealias ProducerAnswer = Result<ProducerIdentity, ErrorCode>
+package typealias ProducerResult = Result<ProducerIdentity, ErrorCode>
 
 extension Transactions {
     /// Serves InitProducerId with a transactional id. Fences the previous producer and aborts its open transaction.
@@ -13,42 +13,42 @@ extension Transactions {
     ///   - user: the user that is charged for the memory of a new id.
     package func initialize(
         _ name: String, timeoutMilliseconds: Int32, as expected: ProducerIdentity?, by user: String? = nil,
-        reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
+        reply: @escaping Reply<ProducerResult>, _ decision: inout TransactionDecision
     ) {
         recoveryFence.fenceIfRestored(&decision)
-        guard !name.isEmpty else { return decision.answer(reply, .failure(.invalidRequest)) }
+        guard !name.isEmpty else { return decision.respond(reply, .failure(.invalidRequest)) }
         guard timeoutMilliseconds > 0, timeoutMilliseconds <= settings.timeoutMillisecondsMax else {
-            return decision.answer(reply, .failure(.invalidTransactionTimeout))
+            return decision.respond(reply, .failure(.invalidTransactionTimeout))
         }
         guard let known = image.transactions[name] else {
             guard memory.admits(TransactionFootprint(name, participants: 0).bytes, for: name, by: user) else {
-                return decision.answer(reply, .failure(.policyViolation))
+                return decision.respond(reply, .failure(.policyViolation))
             }
             return begin(name, after: nil, former: expected, timeoutMilliseconds, reply, &decision)
         }
         // A retry gets the current identity. A transaction in doubt cannot be this client's, or it would have sent the current identity.
         if let expected, expected == known.former, known.phase != .ongoing, !carried.hasBegun(name), known.endedAs == nil {
-            return decision.answer(reply, .success(known.producer))
+            return decision.respond(reply, .success(known.producer))
         }
         guard expected == nil || expected == known.producer || (expected == known.former && known.endedAs != nil) else {
-            return decision.answer(reply, .failure(.producerFenced))
+            return decision.respond(reply, .failure(.producerFenced))
         }
         if known.endedAs == nil, isOpen(name, known), !fence(name, known, former: expected, &decision) {
-            return decision.answer(reply, .failure(.coordinatorLoadInProgress))
+            return decision.respond(reply, .failure(.coordinatorLoadInProgress))
         }
         // The client has to retry until all markers are written.
-        guard image.transactions[name]?.endedAs == nil else { return decision.answer(reply, .failure(.concurrentTransactions)) }
+        guard image.transactions[name]?.endedAs == nil else { return decision.respond(reply, .failure(.concurrentTransactions)) }
         begin(name, after: image.transactions[name]?.producer, former: expected, timeoutMilliseconds, reply, &decision)
     }
 
     private func begin(
         _ name: String, after producer: ProducerIdentity?, former: ProducerIdentity?, _ timeoutMilliseconds: Int32,
-        _ reply: @escaping Reply<ProducerAnswer>, _ decision: inout TransactionDecision
+        _ reply: @escaping Reply<ProducerResult>, _ decision: inout TransactionDecision
     ) {
-        guard let next = successor(of: producer) else { return decision.answer(reply, .failure(.coordinatorLoadInProgress)) }
+        guard let next = successor(of: producer) else { return decision.respond(reply, .failure(.coordinatorLoadInProgress)) }
         invariant(image.transactions[name]?.isOpen != true, "a transactional id must not change its producer while a transaction is open")
         log(.initialized(next, former: former, timeoutMilliseconds: timeoutMilliseconds), of: name, in: &decision)
-        decision.answer(reply, .success(next))
+        decision.respond(reply, .success(next))
     }
 
     /// Aborts the open transaction and fences its producer. The producer id rotates if its epochs are exhausted (KAFKA-20090).

@@ -11,19 +11,19 @@ package struct OpenTransaction: Equatable, Sendable {
 }
 
 /// A producer's transaction, or an error.
-package typealias TransactionAnswer = Result<OpenTransaction, ErrorCode>
+package typealias OpenTransactionResult = Result<OpenTransaction, ErrorCode>
 
 extension Transactions {
     /// Adds these Raft groups to the transaction, which begins with its first participant. Serves AddPartitionsToTxn and AddOffsetsToTxn,
     /// and the implicit add on a newer client's first records or offsets (KIP-890).
     package func join(
-        _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<TransactionAnswer>,
+        _ name: String, _ producer: ProducerIdentity, _ participants: Set<RaftGroupID>, reply: @escaping Reply<OpenTransactionResult>,
         _ decision: inout TransactionDecision
     ) {
         recoveryFence.fenceIfRestored(&decision)
         let known: TransactionImage
         switch find(name, producer) {
-        case .failure(let error): return decision.answer(reply, .failure(error))
+        case .failure(let error): return decision.respond(reply, .failure(error))
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
@@ -36,25 +36,25 @@ extension Transactions {
             }
         }
         let growth = TransactionFootprint(name, participants: present.count + new.count).bytes - TransactionFootprint(name, known).bytes
-        guard memory.admits(growth, for: name, by: nil) else { return decision.answer(reply, .failure(.policyViolation)) }
+        guard memory.admits(growth, for: name, by: nil) else { return decision.respond(reply, .failure(.policyViolation)) }
         begin(name, known, at: decision)
         carried.add(unlogged, to: name, at: decision.wallTime)
         if !new.isEmpty { log(.joined(new.sorted()), of: name, in: &decision) }
-        decision.answer(reply, .success(open(name, image.transactions[name] ?? known)))
+        decision.respond(reply, .success(open(name, image.transactions[name] ?? known)))
     }
 
     /// Looks up a producer's transaction for a participant that has received records of it.
     package func participants(
-        _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<TransactionAnswer>,
+        _ name: String, _ producer: ProducerIdentity, reply: @escaping Reply<OpenTransactionResult>,
         _ decision: inout TransactionDecision
     ) {
         recoveryFence.fenceIfRestored(&decision)
-        let answer = find(name, producer).flatMap { known -> TransactionAnswer in
+        let response = find(name, producer).flatMap { known -> OpenTransactionResult in
             // The caller is about to write, so a transaction in doubt has certainly begun.
             if carried.mayHaveBegun(name) { begin(name, known, at: decision) }
             return known.endedAs != nil && !carried.mayHaveBegun(name) ? .failure(.concurrentTransactions) : .success(open(name, known))
         }
-        decision.answer(reply, answer)
+        decision.respond(reply, response)
     }
 
     /// Called before a write in the transaction. The first write starts the transaction timeout.

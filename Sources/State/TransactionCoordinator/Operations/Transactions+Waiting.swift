@@ -22,7 +22,7 @@ extension Transactions {
     ) {
         waiting[name, default: []].append(
             WaitingForOutcome(until: decision.now + Self.outcomeWaitMax, perform: perform) { decision in
-                decision.answer(reply, .failure(.concurrentTransactions))
+                decision.respond(reply, .failure(.concurrentTransactions))
             } fail: {
                 reply(.failure($0))
             })

@@ -29,15 +29,15 @@ import Testing
         return RequestSamples.all.map { ($0.key, $0.value.version, $0.value.make(3)) }.sorted { $0.0 < $1.0 } + small
     }
 
-    @Test func whoHasNoRightsIsServedNothing() throws {
+    @Test func aUserWithoutACLsIsDeniedEveryRequest() throws {
         let samples = Self.samples()
         #expect(Set(samples.map(\.api)).union(Self.open) == Set(ApiKey.allCases.filter { Router.allAPIs.versions(of: $0) != nil }))
         for (api, version, message) in samples where !Self.open.contains(api) {
             let fixture = GatewayFixture(partitions: 2, authorization: Authorizer.Settings())
             let (connection, _) = fixture.connect()
             try fixture.send(message, version: version, on: connection)
-            let told = Set(fixture.cores[0].connections.meter.failures.keys.map(\.error))
-            #expect(!told.isEmpty && told.isSubset(of: Self.refusals), "\(api): \(told)")
+            let reported = Set(fixture.cores[0].connections.meter.failures.keys.map(\.error))
+            #expect(!reported.isEmpty && reported.isSubset(of: Self.refusals), "\(api): \(reported)")
         }
     }
 
@@ -49,9 +49,9 @@ import Testing
         let wanted = DescribeTopicPartitionsRequest.with {
             $0.topics = [GatewayFixture.topic, "other"].map { name in .with { $0.name = name } }
         }
-        let answer = try #require(try fixture.ask(wanted, version: 0, on: client, as: DescribeTopicPartitionsResponse.self))
-        #expect(answer.topics.first { $0.name == "other" }?.errorCode == .topicAuthorizationFailed)
-        #expect(answer.topics.first { $0.name == GatewayFixture.topic }?.partitions.count == 1)
+        let response = try #require(try fixture.ask(wanted, version: 0, on: client, as: DescribeTopicPartitionsResponse.self))
+        #expect(response.topics.first { $0.name == "other" }?.errorCode == .topicAuthorizationFailed)
+        #expect(response.topics.first { $0.name == GatewayFixture.topic }?.partitions.count == 1)
         let all = try #require(try fixture.ask(MetadataRequest.with { $0.topics = nil }, version: 9, on: client, as: MetadataResponse.self))
         #expect(all.topics.map(\.name) == [GatewayFixture.topic])
     }
@@ -63,8 +63,8 @@ import Testing
         let client = fixture.connect()
         for _ in 0..<3 {
             let wanted = DescribeTopicPartitionsRequest.with { $0.topics = [.with { $0.name = GatewayFixture.topic }] }
-            let answer = try fixture.ask(wanted, version: 0, on: client, as: DescribeTopicPartitionsResponse.self)
-            #expect(answer?.topics.first?.errorCode == ErrorCode.none)
+            let response = try fixture.ask(wanted, version: 0, on: client, as: DescribeTopicPartitionsResponse.self)
+            #expect(response?.topics.first?.errorCode == ErrorCode.none)
         }
         let noted = try #require(fixture.shared.refusals.all.first)
         #expect(noted.refusal.operation == .describe && noted.refusal.name == Name(GatewayFixture.topic) && noted.count.times == 3)
@@ -72,13 +72,13 @@ import Testing
     }
 
     /// The cluster's owner may ask more than Kafka does of who moves offsets from outside.
-    @Test(arguments: ["read", "delete"]) func whoResetsOffsetsNeedsWhatTheOwnerSays(needed: String) throws {
-        let rules = [
+    @Test(arguments: ["read", "delete"]) func resettingOffsetsNeedsTheConfiguredOperation(needed: String) throws {
+        let acls = [
             AccessRule(.allow, .read, on: ResourcePattern(.topic, GatewayFixture.topic), to: "User:*"),
             AccessRule(.allow, .read, on: ResourcePattern(.group, "g"), to: "User:*"),
         ]
         let fixture = GatewayFixture(partitions: 1, authorization: Authorizer.Settings()) {
-            $0.replay(.addRules(rules))
+            $0.replay(.addRules(acls))
             $0.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: "group.reset.operation", value: needed)]))
         }
         func commit(generation: Int32) throws -> ErrorCode? {
@@ -88,8 +88,8 @@ import Testing
                     .with { ($0.name, $0.partitions) = (GatewayFixture.topic, [OffsetCommitRequest.OffsetCommitRequestPartition()]) }
                 ]
             }
-            let answer = try fixture.ask(request, version: 8, on: fixture.connect(), as: OffsetCommitResponse.self)
-            return answer?.topics.first?.partitions.first?.errorCode
+            let response = try fixture.ask(request, version: 8, on: fixture.connect(), as: OffsetCommitResponse.self)
+            return response?.topics.first?.partitions.first?.errorCode
         }
         // There is no coordinator here: who is let through hears so, or waits for one.
         #expect(try commit(generation: 3) != .groupAuthorizationFailed)
@@ -97,7 +97,7 @@ import Testing
     }
 
     /// A fetch waits long: the rules may be others by the time that there are records.
-    @Test func whatWaitsIsRefusedOnceItsRuleIsGone() throws {
+    @Test func aWaitingRequestIsDeniedOnceItsACLIsDeleted() throws {
         let rule = AccessRule(.allow, .read, on: ResourcePattern(.topic, GatewayFixture.topic), to: "User:*")
         let fixture = GatewayFixture(partitions: 1, authorization: Authorizer.Settings()) { $0.replay(.addRules([rule])) }
         let (connection, output) = fixture.connect()
@@ -107,8 +107,8 @@ import Testing
         image.replay(.removeRules([rule]))
         fixture.shared.metadata.publish(image)
         try fixture.put(GatewayFixture.batch(at: 0), in: 0)
-        let answer = try #require(try fixture.answers(output, version: 11).first)
-        #expect(answer.responses.first?.partitions.first?.errorCode == .topicAuthorizationFailed)
-        #expect(answer.recordBytes == [0: 0])
+        let response = try #require(try fixture.answers(output, version: 11).first)
+        #expect(response.responses.first?.partitions.first?.errorCode == .topicAuthorizationFailed)
+        #expect(response.recordBytes == [0: 0])
     }
 }

@@ -132,7 +132,7 @@ import Testing
         connection.received(stream(0..<3), at: .origin)
         for served in 0..<3 {
             #expect(fixture.server.requests.count == served + 1)
-            fixture.server.requests[served].respond(frame: Frames.answer(Int32(served)))
+            fixture.server.requests[served].respond(frame: Frames.response(Int32(served)))
             fixture.settle()
         }
         #expect(Frames.correlationIDs(output.sent) == [0, 1, 2])
@@ -158,7 +158,7 @@ import Testing
 
     @Test func aSlowReaderStopsItsOwnRequestsAndNobodyElses() {
         let fixture = ConnectionsFixture(limits { $0.answerBytesMax = 10_000 })
-        fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID, bytes: 3000)) }
+        fixture.server.onServe = { $0.respond(frame: Frames.response($0.correlationID, bytes: 3000)) }
         let (slow, slowOutput) = fixture.connect()
         slowOutput.window = 0
         let (quick, quickOutput) = fixture.connect()
@@ -187,13 +187,13 @@ import Testing
 
     @Test func answersHeldBehindASlowOneAreBounded() {
         let fixture = ConnectionsFixture(limits { $0.answerBytesMax = 10_000 })
-        fixture.server.onServe = { if $0.correlationID > 0 { $0.respond(frame: Frames.answer($0.correlationID, bytes: 3000)) } }
+        fixture.server.onServe = { if $0.correlationID > 0 { $0.respond(frame: Frames.response($0.correlationID, bytes: 3000)) } }
         let (connection, output) = fixture.connect()
         connection.received(stream(0..<100), at: .origin)
         fixture.settle()
         #expect(fixture.server.requests.count == 5)
         #expect(!output.isReading)
-        fixture.server.requests[0].respond(frame: Frames.answer(0))
+        fixture.server.requests[0].respond(frame: Frames.response(0))
         fixture.settle()
         #expect(Frames.correlationIDs(output.sent) == Array(0..<100))
         #expect(output.isReading)
@@ -242,13 +242,13 @@ import Testing
             }
             for client in clients { client.output.window = 0 }
 
-            func answer(_ index: Int) {
+            func respond(_ index: Int) {
                 let request = waiting.remove(at: index)
                 if random.chance(0.1) {
                     silent.insert(request.ticket)
                     request.respondNothing()
                 } else {
-                    request.respond(frame: Frames.answer(request.correlationID, bytes: Int.random(in: 0...2500, using: &random)))
+                    request.respond(frame: Frames.response(request.correlationID, bytes: Int.random(in: 0...2500, using: &random)))
                 }
             }
             for step in 0..<5000 {
@@ -258,7 +258,7 @@ import Testing
                 case 0 where output.isReading || random.chance(0.02):
                     let length = min(streams[index].readableBytes, Int.random(in: 1...400, using: &random))
                     if let bytes = streams[index].readSlice(length: length) { connection.received(bytes, at: .origin) }
-                case 1 where !waiting.isEmpty: answer(Int.random(in: 0..<waiting.count, using: &random))
+                case 1 where !waiting.isEmpty: respond(Int.random(in: 0..<waiting.count, using: &random))
                 case 2: output.take(Int.random(in: 0...3000, using: &random))
                 default: fixture.turn()
                 }
@@ -279,7 +279,7 @@ import Testing
                     }
                     connection.flush()
                 }
-                while !waiting.isEmpty { answer(0) }
+                while !waiting.isEmpty { respond(0) }
                 fixture.settle()
             }
             for (connection, output) in clients {

@@ -4,7 +4,7 @@ import NIOCore
 import Testing
 
 @Suite struct ConnectionEndTests {
-    @Test func theEndIsToldOnceAndGivesEverythingBack() {
+    @Test func aCloseIsReportedOnceAndReleasesEverything() {
         let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         #expect(fixture.server.opened == [connection.id])
@@ -17,7 +17,7 @@ import Testing
         #expect(fixture.server.closed.map(\.reason) == [.peer])
         #expect(fixture.budget.bytesUsed == 0)
         #expect(output.closes.isEmpty, "the other side did it")
-        for request in fixture.server.requests { request.respond(frame: Frames.answer(request.correlationID)) }
+        for request in fixture.server.requests { request.respond(frame: Frames.response(request.correlationID)) }
         fixture.turn()
         #expect(output.writes == 0)
         #expect(fixture.connections.connection(connection.id) == nil)
@@ -37,7 +37,7 @@ import Testing
         let fixture = ConnectionsFixture()
         let (connection, output) = fixture.connect()
         connection.received(Frames.stream([Frames.request(1), Frames.request(2)]), at: .origin)
-        fixture.server.requests[0].respond(frame: Frames.answer(1))
+        fixture.server.requests[0].respond(frame: Frames.response(1))
         connection.close(.server("enough"))
         #expect(Frames.correlationIDs(output.sent) == [1])
     }
@@ -51,9 +51,9 @@ import Testing
         #expect(!idle.isOpen && idleOutput.closes == [true])
         #expect(connection.isOpen && !output.isReading)
         connection.received(Frames.request(3), at: .origin)
-        fixture.server.requests[1].respond(frame: Frames.answer(2))
+        fixture.server.requests[1].respond(frame: Frames.response(2))
         #expect(connection.isOpen)
-        fixture.server.requests[0].respond(frame: Frames.answer(1))
+        fixture.server.requests[0].respond(frame: Frames.response(1))
         #expect(!connection.isOpen)
         #expect(Frames.correlationIDs(output.sent) == [1, 2])
         #expect(fixture.server.requests.count == 2)

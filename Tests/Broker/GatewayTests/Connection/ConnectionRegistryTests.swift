@@ -40,7 +40,7 @@ import Testing
         #expect(registry.admit("b", on: small) == .admitted)
     }
 
-    @Test func otherLimitsCountForWhoComesNext() {
+    @Test func changedLimitsApplyToNewConnections() {
         let registry = ConnectionRegistry(limits)
         #expect(registry.admit("a") == .admitted)
         #expect(registry.admit("a") == .admitted)

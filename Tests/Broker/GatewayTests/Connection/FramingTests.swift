@@ -96,7 +96,7 @@ import Testing
             var limits = ConnectionLimits()
             limits.frameBytesMax = 4096
             let fixture = ConnectionsFixture(limits)
-            fixture.server.onServe = { $0.respond(frame: Frames.answer($0.correlationID)) }
+            fixture.server.onServe = { $0.respond(frame: Frames.response($0.correlationID)) }
             let connection = fixture.connect().connection
             for _ in 0..<20 where connection.isOpen {
                 var bytes = ByteBuffer()

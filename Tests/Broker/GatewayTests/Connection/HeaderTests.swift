@@ -55,7 +55,7 @@ import Testing
         connection.received(Frames.stream([Frames.request(1), Frames.request(2, apiKey: 18, version: 99)]), at: .origin)
         fixture.turn()
         #expect(output.sent.readableBytes == 0)
-        fixture.server.requests[0].respond(frame: Frames.answer(1))
+        fixture.server.requests[0].respond(frame: Frames.response(1))
         fixture.turn()
         #expect(Frames.correlationIDs(output.sent) == [1, 2])
     }

@@ -42,7 +42,7 @@ struct PrincipalRulesTests {
         "CN=a",
         #"RULE:a/b\/"#,
     ])
-    func whatIsNoRuleIsRefused(text: String) {
+    func anInvalidRuleIsRejected(text: String) {
         #expect(throws: PrincipalRules.Problem.self) { _ = try PrincipalRules(text) }
     }
 

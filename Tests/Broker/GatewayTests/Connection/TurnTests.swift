@@ -16,20 +16,20 @@ struct TurnTests {
         let before = cores.wakes
 
         fixture.connections.beginTurn()
-        fixture.server.requests[0].respond(frame: Frames.answer(1))
+        fixture.server.requests[0].respond(frame: Frames.response(1))
         #expect(cores.wakes == before, "the turn's end sends it")
         fixture.turn()
         #expect(Frames.correlationIDs(output.sent) == [1])
 
         connection.received(Frames.request(2), at: .origin)
         #expect(cores.wakes == before, "a request alone is no reason for a turn")
-        fixture.server.requests[1].respond(frame: Frames.answer(2))
+        fixture.server.requests[1].respond(frame: Frames.response(2))
         #expect(cores.wakes == before + 1, "outside a turn somebody must send it")
         fixture.turn()
         #expect(Frames.correlationIDs(output.sent) == [1, 2])
     }
 
-    @Test func whatPausesAgainWhileATurnResumesItGetsAnother() {
+    @Test func aConnectionThatPausesAgainGetsAnotherTurn() {
         var limits = ConnectionLimits()
         limits.requestsInFlightMax = 1
         let fixture = ConnectionsFixture(limits)

@@ -9,7 +9,7 @@ import Testing
 
 /// Followers can know earlier than the leader that records are committed. Who has read them there goes on at the leader.
 @Suite struct FetchAheadTests {
-    @Test func whatIsNotCommittedYetCanBeAskedFromAndNothingBeyond() throws {
+    @Test func aFetchMayStartAtAnUncommittedOffsetButNotPastTheEnd() throws {
         let fixture = try NodeFixture(partitions: 1)
         var builder = RecordBatchBuilder(RecordBatchBuilder.Options())
         try builder.append(key: nil, value: ByteBuffer(string: "one"), timestamp: 1_700_000_000_000)

@@ -16,7 +16,7 @@ struct FetchSessionTests {
             }, of: .with { $0.topic = topic })
     }
 
-    private func answer(highWatermark: Int64, records: Int = 0, error: ErrorCode = .none) -> FetchResponse.PartitionData {
+    private func makeResponse(highWatermark: Int64, records: Int = 0, error: ErrorCode = .none) -> FetchResponse.PartitionData {
         .with {
             $0.highWatermark = highWatermark
             $0.logStartOffset = 0
@@ -29,31 +29,39 @@ struct FetchSessionTests {
         FetchSession(id: 5, targets: targets, usesTopicIDs: false, at: .origin)
     }
 
-    @Test func onlyPartitionsWithNewsAreNamed() {
+    @Test func onlyChangedPartitionsAreReturned() {
         let (a, b) = (target(0), target(1))
         var session = session([a, b])
-        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []) == [a.key, b.key])
-        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 0)], known: []).isEmpty)
-        #expect(session.noteResponse([a.key: answer(highWatermark: 0), b.key: answer(highWatermark: 1)], known: []) == [b.key])
-        #expect(session.noteResponse([a.key: answer(highWatermark: 0, records: 9), b.key: answer(highWatermark: 1)], known: []) == [a.key])
+        #expect(
+            session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 0)], known: []) == [
+                a.key, b.key,
+            ])
+        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 0)], known: []).isEmpty)
+        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 1)], known: []) == [b.key])
+        #expect(
+            session.noteResponse([a.key: makeResponse(highWatermark: 0, records: 9), b.key: makeResponse(highWatermark: 1)], known: []) == [
+                a.key
+            ])
     }
 
-    @Test func anErrorIsToldUntilItIsMendedAndSoIsItsEnd() {
+    @Test func anErrorIsReturnedUntilItClearsAndSoIsItsEnd() {
         let a = target(0)
         var session = session([a])
         for _ in 0..<3 {
-            #expect(session.noteResponse([a.key: answer(highWatermark: -1, error: .notLeaderOrFollower)], known: []) == [a.key])
+            #expect(session.noteResponse([a.key: makeResponse(highWatermark: -1, error: .notLeaderOrFollower)], known: []) == [a.key])
         }
-        #expect(session.noteResponse([a.key: answer(highWatermark: 4)], known: []) == [a.key])
-        #expect(session.noteResponse([a.key: answer(highWatermark: 4)], known: []).isEmpty)
+        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 4)], known: []) == [a.key])
+        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 4)], known: []).isEmpty)
     }
 
     @Test func partitionsThatBroughtRecordsAreReadLastNextTime() {
         let targets = (0..<4).map { target(Int32($0)) }
         var session = session(targets)
-        var answers: [FetchTarget.Key: FetchResponse.PartitionData] = [:]
-        for (position, target) in targets.enumerated() { answers[target.key] = answer(highWatermark: 5, records: position < 2 ? 9 : 0) }
-        _ = session.noteResponse(answers, known: [])
+        var responses: [FetchTarget.Key: FetchResponse.PartitionData] = [:]
+        for (position, target) in targets.enumerated() {
+            responses[target.key] = makeResponse(highWatermark: 5, records: position < 2 ? 9 : 0)
+        }
+        _ = session.noteResponse(responses, known: [])
         #expect(session.partitions.map(\.target.key.partition) == [2, 3, 0, 1])
     }
 
@@ -133,7 +141,7 @@ struct FetchSessionTests {
         }
     }
 
-    @Test func aFullHouseGivesUpOnlyWhoWasIdleLongEnough() throws {
+    @Test func aFullCacheEvictsOnlySessionsThatWereIdleLongEnough() throws {
         let sessions = sessions()
         for _ in 0..<1000 { #expect(sessions.open([target(0)], usesTopicIDs: false, at: .origin) != nil) }
         #expect(sessions.open([target(0)], usesTopicIDs: false, at: .origin + .seconds(119)) == nil)
@@ -165,7 +173,7 @@ struct FetchSessionTests {
 
     // MARK: - Through the gateway
 
-    @Test func aSessionTellsOfNewsOnly() throws {
+    @Test func aSessionReturnsOnlyChanges() throws {
         let fixture = GatewayFixture(partitions: 3)
         let client = fixture.connect()
         let opening = GatewayFixture.fetch([0: 0, 1: 0, 2: 0]) {

@@ -9,9 +9,9 @@ struct PendingFetchTests {
     @Test func aFetchReadsPartitionsOfAllCores() throws {
         let fixture = GatewayFixture(partitions: 4)
         for partition in 0..<4 { try fixture.put(try GatewayFixture.batch(at: 0), in: partition) }
-        let answer = try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0, 2: 0, 3: 0]), version: 12, on: fixture.connect())
-        #expect(answer?.recordBytes == [0: 170, 1: 170, 2: 170, 3: 170])
-        #expect(answer?.responses.count == 1)
+        let response = try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0, 2: 0, 3: 0]), version: 12, on: fixture.connect())
+        #expect(response?.recordBytes == [0: 170, 1: 170, 2: 170, 3: 170])
+        #expect(response?.responses.count == 1)
         #expect(fixture.engines.map(\.reads) == [2, 2])
     }
 
@@ -22,9 +22,9 @@ struct PendingFetchTests {
             #expect(try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0, 2: 0, 3: 0]), version: 12, on: client) == nil)
             #expect(fixture.engines.map(\.waiterCount) == [2, 2])
             try fixture.put(try GatewayFixture.batch(at: 0), in: partition)
-            let answers = try fixture.answers(client.output, version: 12)
-            #expect(answers.count == 1)
-            #expect(answers.first?.recordBytes[Int32(partition)] == 170)
+            let responses = try fixture.answers(client.output, version: 12)
+            #expect(responses.count == 1)
+            #expect(responses.first?.recordBytes[Int32(partition)] == 170)
             #expect(fixture.engines.map(\.waiterCount) == [0, 0])
             #expect(fixture.cores[0].fetchWaits.isEmpty)
         }
@@ -43,8 +43,8 @@ struct PendingFetchTests {
                 do { try engine.put(batch, in: RaftGroupID(RaftGroupID.firstPartition.rawValue + 1)) } catch { Issue.record(error) }
             }
         }
-        let answer = try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0]), version: 12, on: client)
-        #expect(answer?.recordBytes == [0: 0, 1: 170])
+        let response = try fixture.ask(GatewayFixture.fetch([0: 0, 1: 0]), version: 12, on: client)
+        #expect(response?.recordBytes == [0: 0, 1: 170])
     }
 
     @Test func aFetchWaitsUntilItHasEnoughOrItsTimeIsUp() throws {
@@ -66,7 +66,7 @@ struct PendingFetchTests {
     }
 
     /// A node has fallen silent: whoever fetches here asks for metadata, once, and loses no record by that.
-    @Test func whoFetchesIsToldToAskForMetadataAnew() throws {
+    @Test func aFetchingClientGetsAnErrorThatRefreshesItsMetadata() throws {
         let fixture = GatewayFixture(partitions: 3)
         let (waiting, busy) = (fixture.connect(), fixture.connect())
         let fetch = GatewayFixture.fetch([0: 0, 1: 0])
@@ -74,14 +74,14 @@ struct PendingFetchTests {
         _ = try fixture.ask(GatewayFixture.fetch([2: 0]) { $0.maxWaitMs = 0 }, version: 12, on: busy)
         fixture.cores[0].fetchWaits.forceMetadataRefresh(on: fixture.cores[0].connections)
         fixture.settle()
-        let told = try fixture.answers(waiting.output, version: 12).flatMap(\.responses).flatMap(\.partitions)
-        #expect(told.map(\.errorCode) == [.notLeaderOrFollower, .none] && told.allSatisfy { $0.currentLeader.leaderId == -1 })
+        let reported = try fixture.answers(waiting.output, version: 12).flatMap(\.responses).flatMap(\.partitions)
+        #expect(reported.map(\.errorCode) == [.notLeaderOrFollower, .none] && reported.allSatisfy { $0.currentLeader.leaderId == -1 })
         #expect(try fixture.ask(fetch, version: 12, on: waiting) == nil)
         // One that gets records is told by a partition that has none.
         try fixture.put(try GatewayFixture.batch(at: 0), in: 2)
-        let answer = try fixture.ask(GatewayFixture.fetch([1: 0, 2: 0]), version: 12, on: busy)
-        #expect(answer?.recordBytes == [1: 0, 2: 170])
-        #expect(answer?.responses.flatMap(\.partitions).map(\.errorCode) == [.notLeaderOrFollower, .none])
+        let response = try fixture.ask(GatewayFixture.fetch([1: 0, 2: 0]), version: 12, on: busy)
+        #expect(response?.recordBytes == [1: 0, 2: 170])
+        #expect(response?.responses.flatMap(\.partitions).map(\.errorCode) == [.notLeaderOrFollower, .none])
     }
 
     @Test func nothingWaitsBehindAFetchButAnotherFetch() throws {
@@ -92,14 +92,14 @@ struct PendingFetchTests {
         try fixture.send(fetch, version: 12, on: client.connection)
         #expect(try fixture.answers(client.output, version: 12).isEmpty)
         try fixture.send(ApiVersionsRequest(), version: 0, on: client.connection)
-        #expect(try (0..<2).allSatisfy { _ in try fixture.nextAnswer(client.output, version: 12, as: FetchResponse.self) != nil })
-        #expect(try fixture.nextAnswer(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
+        #expect(try (0..<2).allSatisfy { _ in try fixture.nextResponse(client.output, version: 12, as: FetchResponse.self) != nil })
+        #expect(try fixture.nextResponse(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
         // In one piece with what follows, before the other core has read its part.
         try fixture.receive(fetch, version: 12, on: client.connection)
         try fixture.receive(ApiVersionsRequest(), version: 0, on: client.connection)
         fixture.settle()
-        #expect(try fixture.nextAnswer(client.output, version: 12, as: FetchResponse.self) != nil)
-        #expect(try fixture.nextAnswer(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
+        #expect(try fixture.nextResponse(client.output, version: 12, as: FetchResponse.self) != nil)
+        #expect(try fixture.nextResponse(client.output, version: 0, as: ApiVersionsResponse.self) != nil)
         #expect(fixture.cores[0].fetchWaits.isEmpty && fixture.engines.map(\.waiterCount) == [0, 0])
         // What comes next may wait as ever.
         #expect(try fixture.ask(fetch, version: 12, on: client) == nil)
@@ -125,7 +125,7 @@ struct PendingFetchTests {
         #expect(try fixture.ask(little, version: 12, on: client)?.recordBytes == [0: 0, 1: 170, 2: 0])
     }
 
-    @Test func whatIsLeftOfTheLimitIsFilledWithWholeBatches() throws {
+    @Test func theRemainingLimitIsFilledWithWholeBatches() throws {
         let fixture = GatewayFixture(partitions: 3)
         for partition in 0..<3 { for offset in 0..<3 { try fixture.put(try GatewayFixture.batch(at: Int64(offset)), in: partition) } }
         let fetch = GatewayFixture.fetch([0: 0, 1: 0, 2: 0]) { $0.maxBytes = 700 }
@@ -174,7 +174,7 @@ struct PendingFetchTests {
     }
 
     @Test(arguments: [Int16(0), 1, 2, 3])
-    func anOldClientWaitsBehindMarkersItCannotBeTold(version: Int16) throws {
+    func anOldClientWaitsPastMarkersThatItCannotRead(version: Int16) throws {
         let fixture = GatewayFixture(partitions: 1)
         let client = fixture.connect()
         try fixture.put(try GatewayFixture.marker(at: 0), in: 0)
@@ -183,18 +183,18 @@ struct PendingFetchTests {
         let reads = fixture.engines.map(\.reads).reduce(0, +)
         #expect(reads <= 2)
         try fixture.put(try GatewayFixture.batch(at: 1), in: 0)
-        let answers = try fixture.answers(client.output, version: version)
-        #expect(answers.count == 1)
-        #expect((answers.first?.recordBytes[0] ?? 0) > 100)
+        let responses = try fixture.answers(client.output, version: version)
+        #expect(responses.count == 1)
+        #expect((responses.first?.recordBytes[0] ?? 0) > 100)
     }
 
-    @Test func anOldClientIsToldWhatLiesBehindMarkers() throws {
+    @Test func anOldClientGetsTheRecordsAfterMarkers() throws {
         let fixture = GatewayFixture(partitions: 1)
         for offset in 0..<3 { try fixture.put(try GatewayFixture.marker(at: Int64(offset)), in: 0) }
         try fixture.put(try GatewayFixture.batch(at: 3), in: 0)
         // Too narrow for more than one batch at a time.
         let fetch = GatewayFixture.fetch([0: 0], partitionBytesMax: 1)
-        let answer = try fixture.ask(fetch, version: 3, on: fixture.connect())
-        #expect((answer?.recordBytes[0] ?? 0) > 100)
+        let response = try fixture.ask(fetch, version: 3, on: fixture.connect())
+        #expect((response?.recordBytes[0] ?? 0) > 100)
     }
 }

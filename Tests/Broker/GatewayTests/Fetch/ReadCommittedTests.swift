@@ -108,7 +108,7 @@ import Testing
     }
 
     /// The simulator's seed 400530: a producer whose next epoch had written nothing yet was taken for one that is silent.
-    @Test func whatIsKnownOfAProducerOutlivesTheEndOfItsTransaction() throws {
+    @Test func producerStateOutlivesItsTransaction() throws {
         _ = try append(by: 7, transaction: 1)
         end(7, epoch: 1, commits: true)
         _ = try append(by: 8, transaction: 1)
@@ -118,7 +118,7 @@ import Testing
         #expect(partition?.highWatermark == 3, "the outcome is written once")
     }
 
-    @Test func whoWaitsForCommittedRecordsIsWokenByTheMarker() throws {
+    @Test func theMarkerWakesAReadCommittedFetch() throws {
         _ = try append(by: 7, transaction: 1)
         var request = NodeFixture.fetch(from: 0, maxWaitMs: 60_000)
         request.isolationLevel = 1
@@ -127,7 +127,7 @@ import Testing
         _ = try append(by: 7, sequence: 1, transaction: 1)
         #expect(try fixture.answers(reader, version: 12, as: FetchResponse.self).isEmpty)
         end(7, commits: true)
-        let answers: [FetchResponse] = try fixture.answers(reader, version: 12)
-        #expect(answers.first?.responses.first?.partitions.first?.records?.count ?? 0 > 0)
+        let responses: [FetchResponse] = try fixture.answers(reader, version: 12)
+        #expect(responses.first?.responses.first?.partitions.first?.records?.count ?? 0 > 0)
     }
 }

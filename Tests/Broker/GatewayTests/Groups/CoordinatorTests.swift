@@ -19,19 +19,20 @@ import Testing
         #expect(placement.group(for: "\u{1F600}").rawValue == UInt64((0xD83D * 31 + 0xDE00) % 50 + 1))
     }
 
-    @Test(arguments: Int16(0)...6) func everyNodeTellsWhereAGroupsCoordinatorIs(version: Int16) throws {
+    @Test(arguments: Int16(0)...6) func everyNodeReturnsAGroupsCoordinator(version: Int16) throws {
         let fixture = try NodeFixture()
         let request = FindCoordinatorRequest.with {
             $0.key = "g"
             $0.coordinatorKeys = ["g", "h"]
         }
-        let answer: FindCoordinatorResponse = try fixture.ask(request, version: version, on: fixture.connect())
+        let response: FindCoordinatorResponse = try fixture.ask(request, version: version, on: fixture.connect())
         guard version >= 4 else {
-            #expect(answer.errorCode == .none && answer.nodeId == 1 && answer.host == "node.example" && answer.port == 9092)
+            #expect(response.errorCode == .none && response.nodeId == 1 && response.host == "node.example" && response.port == 9092)
             return
         }
-        #expect(answer.coordinators.map(\.key) == ["g", "h"])
-        #expect(answer.coordinators.allSatisfy { $0.errorCode == .none && $0.nodeId == 1 && $0.host == "node.example" && $0.port == 9092 })
+        #expect(response.coordinators.map(\.key) == ["g", "h"])
+        #expect(
+            response.coordinators.allSatisfy { $0.errorCode == .none && $0.nodeId == 1 && $0.host == "node.example" && $0.port == 9092 })
     }
 
     @Test(arguments: [
@@ -43,8 +44,8 @@ import Testing
             $0.keyType = 1
             $0.coordinatorKeys = ["x"]
         }
-        let answer: FindCoordinatorResponse = try fixture.ask(request, version: 6, on: fixture.connect())
-        #expect(answer.coordinators.map(\.errorCode) == [code])
+        let response: FindCoordinatorResponse = try fixture.ask(request, version: 6, on: fixture.connect())
+        #expect(response.coordinators.map(\.errorCode) == [code])
     }
 
     @Test(arguments: ["a", "b", "c", "d"], [0, 1]) func aMemberJoinsFromAnyCore(group: String, core: Int) throws {
@@ -96,7 +97,7 @@ import Testing
         #expect(try fixture.describe("g")?.groupState == "Empty")
     }
 
-    @Test func aStoppingNodeAnswersWhoWaitsForAGeneration() throws {
+    @Test func aStoppingNodeRespondsToPendingJoins() throws {
         let fixture = try NodeFixture()
         var first = SimulatedMember(fixture, group: "g")
         #expect(try first.joinAlone() == .none)
@@ -106,8 +107,8 @@ import Testing
         #expect(try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self).isEmpty)
         for core in fixture.cores { core.gateway.drain() }
         fixture.settle()
-        let answers = try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self)
-        #expect(answers.map(\.errorCode) == [.notCoordinator])
+        let responses = try fixture.answers(second.client, version: 3, as: JoinGroupResponse.self)
+        #expect(responses.map(\.errorCode) == [.notCoordinator])
         #expect(fixture.cores.allSatisfy { $0.gateway.connections.connectionCount == 0 })
     }
 }

@@ -18,7 +18,7 @@ import Testing
         try member.fixture.answers(member.client, version: 4, as: HeartbeatResponse.self).map(\.errorCode)
     }
 
-    @Test(arguments: [0, 1]) func aHeldHeartbeatTellsOfARebalanceWhenItBegins(core: Int) throws {
+    @Test(arguments: [0, 1]) func aHeldHeartbeatReportsARebalanceWhenItBegins(core: Int) throws {
         let fixture = try NodeFixture()
         let first = try member(fixture, core: core)
         try fixture.send(first.heartbeatRequest, version: 4, on: first.client)

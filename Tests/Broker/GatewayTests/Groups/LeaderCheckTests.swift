@@ -22,17 +22,17 @@ import Testing
     }
 
     private func check() -> Told {
-        let told = Told()
+        let reported = Told()
         let core = fixture.cores[0]
         let deadline = core.runtime.now + .seconds(1)
         LeaderCheck(
             [Self.group], until: deadline, runtime: core.runtime, localNode: core.shared.localNode, liveCluster: core.shared.liveCluster,
             peerClient: core.shared.peerClient, leaderWaits: core.leaderWaits
         ) { [fixture] in
-            told.leader = .some(fixture.leaders.leader(of: Self.group)?.node)
+            reported.leader = .some(fixture.leaders.leader(of: Self.group)?.node)
         }.start()
         fixture.settle()
-        return told
+        return reported
     }
 
     /// The node says that it does not lead; a moment later it, or another, is asked anew.
@@ -48,27 +48,27 @@ import Testing
         fixture.advance(by: .milliseconds(2))
     }
 
-    @Test func whoLeadsNoMoreIsNotNamed() {
+    @Test func aFormerLeaderIsNotReturned() {
         lead(2, in: 3)
-        let told = check()
-        #expect(members.asked == [NodeID(2)] && told.leader == nil)
+        let reported = check()
+        #expect(members.asked == [NodeID(2)] && reported.leader == nil)
         hearNo()
-        #expect(members.asked == [NodeID(2), NodeID(2)] && told.leader == nil)
+        #expect(members.asked == [NodeID(2), NodeID(2)] && reported.leader == nil)
         lead(3, in: 4)
         hearNo()
-        #expect(members.asked.last == NodeID(3) && told.leader == nil)
+        #expect(members.asked.last == NodeID(3) && reported.leader == nil)
         members.answer([Self.group])
         fixture.settle()
-        #expect(told.leader == .some(NodeID(3)))
+        #expect(reported.leader == .some(NodeID(3)))
     }
 
-    @Test func whoDoesNotAnswerIsNamedInTheEndIfItIsNotKnownToBeLost() {
+    @Test func anUnresponsiveLeaderIsEventuallyReturnedUnlessItIsLost() {
         lead(2, in: 3)
-        let told = check()
+        let reported = check()
         for _ in 0..<9 { pass() }
-        #expect(told.leader == nil && members.asked.count > 5)
+        #expect(reported.leader == nil && members.asked.count > 5)
         for _ in 0..<2 { pass() }
-        #expect(told.leader == .some(NodeID(2)))
+        #expect(reported.leader == .some(NodeID(2)))
     }
 
     @Test func theNodeItselfNeedNotBeAsked() {

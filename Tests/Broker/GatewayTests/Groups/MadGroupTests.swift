@@ -27,14 +27,14 @@ import Testing
                     try fixture.push(Self.join(position), version: 3, on: client)
                     steps[position] = .joining
                 case .joining:
-                    guard let answer = try fixture.answers(client, version: 3, as: JoinGroupResponse.self).first else { continue }
-                    joins += answer.errorCode == .none ? 1 : 0
+                    guard let response = try fixture.answers(client, version: 3, as: JoinGroupResponse.self).first else { continue }
+                    joins += response.errorCode == .none ? 1 : 0
                     // Some join again, some go.
-                    if answer.errorCode == .none, (position + round) % 3 == 0 {
-                        try fixture.push(Self.join(position, as: answer.memberId), version: 3, on: client)
+                    if response.errorCode == .none, (position + round) % 3 == 0 {
+                        try fixture.push(Self.join(position, as: response.memberId), version: 3, on: client)
                         continue
                     }
-                    try fixture.push(Self.leave(answer.memberId), version: 1, on: client)
+                    try fixture.push(Self.leave(response.memberId), version: 1, on: client)
                     steps[position] = .leaving
                 case .leaving:
                     guard try fixture.answers(client, version: 1, as: LeaveGroupResponse.self).first != nil else { continue }
@@ -76,14 +76,14 @@ import Testing
                 }
             }
             guard frames.allSatisfy({ $0.count == 2 }) else { continue }
-            for answers in frames {
-                #expect(try HeartbeatResponse.decode(answers[0], version: 4).errorCode == .none)
-                let commit = try OffsetCommitResponse.decode(answers[1], version: 9)
+            for responses in frames {
+                #expect(try HeartbeatResponse.decode(responses[0], version: 4).errorCode == .none)
+                let commit = try OffsetCommitResponse.decode(responses[1], version: 9)
                 #expect(commit.topics.first?.partitions.first?.errorCode == ErrorCode.none)
             }
             return turn
         }
-        throw NodeFixture.NoAnswer(request: "Heartbeat and OffsetCommit")
+        throw NodeFixture.NoResponse(request: "Heartbeat and OffsetCommit")
     }
 
     private static func join(_ number: Int, as id: String = "") -> JoinGroupRequest {

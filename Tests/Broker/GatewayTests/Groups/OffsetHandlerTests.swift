@@ -6,14 +6,14 @@ import NodeFixtures
 import Testing
 
 @Suite struct OffsetHandlerTests {
-    @Test func whatNoTopicHasIsRefusedAndTheRestCommitted() throws {
+    @Test func unknownPartitionsAreRejectedAndTheOthersCommitted() throws {
         let fixture = try NodeFixture()
         let member = SimulatedMember(fixture, group: "g")
         var request = member.commitRequest(5, partitions: [9, 0, -1])
         request.topics += member.commitRequest(5, topic: "no-such").topics
-        let answer: OffsetCommitResponse = try fixture.ask(request, version: 8, on: member.client)
+        let response: OffsetCommitResponse = try fixture.ask(request, version: 8, on: member.client)
         let codes = Dictionary(
-            answer.topics.flatMap { topic in topic.partitions.map { ("\(topic.name) \($0.partitionIndex)", $0.errorCode) } },
+            response.topics.flatMap { topic in topic.partitions.map { ("\(topic.name) \($0.partitionIndex)", $0.errorCode) } },
             uniquingKeysWith: { first, _ in first })
         #expect(
             codes == [
@@ -34,9 +34,9 @@ import Testing
         var other = request.topics[0]
         other.topicId = unknown
         request.topics.append(other)
-        let answer: OffsetCommitResponse = try fixture.ask(request, version: 10, on: member.client)
-        #expect(answer.topics.map(\.topicId) == [id, unknown])
-        #expect(answer.topics.flatMap(\.partitions).map(\.errorCode) == [.none, .unknownTopicId])
+        let response: OffsetCommitResponse = try fixture.ask(request, version: 10, on: member.client)
+        #expect(response.topics.map(\.topicId) == [id, unknown])
+        #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [.none, .unknownTopicId])
         let fetch = OffsetFetchRequest.with {
             $0.groups = [
                 .with {
@@ -73,10 +73,10 @@ import Testing
                 }
             ]
         }
-        let answer: OffsetFetchResponse = try fixture.ask(request, version: version, on: member.client)
-        #expect(answer.topics.map(\.name) == [NodeFixture.topic])
-        #expect(answer.topics[0].partitions.map(\.committedOffset) == [3, -1])
-        #expect(answer.errorCode == .none)
+        let response: OffsetFetchResponse = try fixture.ask(request, version: version, on: member.client)
+        #expect(response.topics.map(\.name) == [NodeFixture.topic])
+        #expect(response.topics[0].partitions.map(\.committedOffset) == [3, -1])
+        #expect(response.errorCode == .none)
     }
 
     @Test func manyGroupsAreAskedOfTheirShards() throws {
@@ -94,9 +94,9 @@ import Testing
                 }
             }
         }
-        let answer: OffsetFetchResponse = try fixture.ask(request, version: 8, on: fixture.connect(core: 1))
-        #expect(answer.groups.map(\.groupId) == names)
-        #expect(answer.groups.map { $0.topics.first?.partitions.first?.committedOffset } == (0..<12).map { Int64($0) })
+        let response: OffsetFetchResponse = try fixture.ask(request, version: 8, on: fixture.connect(core: 1))
+        #expect(response.groups.map(\.groupId) == names)
+        #expect(response.groups.map { $0.topics.first?.partitions.first?.committedOffset } == (0..<12).map { Int64($0) })
     }
 
     @Test func aDeletedTopicTakesItsOffsetsAlong() throws {
@@ -126,9 +126,9 @@ import Testing
                 }
             ]
         }
-        let answer: OffsetDeleteResponse = try fixture.ask(request, version: 0, on: member.client)
-        #expect(answer.errorCode == .none)
-        let codes = answer.topics.flatMap(\.partitions).map { "\($0.partitionIndex) \($0.errorCode.rawValue)" }.sorted()
+        let response: OffsetDeleteResponse = try fixture.ask(request, version: 0, on: member.client)
+        #expect(response.errorCode == .none)
+        let codes = response.topics.flatMap(\.partitions).map { "\($0.partitionIndex) \($0.errorCode.rawValue)" }.sorted()
         #expect(codes == ["0 0", "9 3"])
         #expect(try fixture.committed("g") == -1)
     }
@@ -142,8 +142,8 @@ import Testing
         let filler = SimulatedMember(fixture, group: "filler")
         var codes: [ErrorCode] = []
         for offset in 0..<3 {
-            let answer: OffsetCommitResponse = try fixture.ask(filler.commitRequest(Int64(offset)), version: 8, on: filler.client)
-            codes += answer.topics.flatMap(\.partitions).map(\.errorCode)
+            let response: OffsetCommitResponse = try fixture.ask(filler.commitRequest(Int64(offset)), version: 8, on: filler.client)
+            codes += response.topics.flatMap(\.partitions).map(\.errorCode)
         }
         #expect(codes.last == .coordinatorNotAvailable)
         #expect(try member.heartbeat() == .none)
@@ -151,7 +151,7 @@ import Testing
             $0.groupId = "g"
             $0.members = [.with { $0.memberId = member.id }]
         }
-        let answer: LeaveGroupResponse = try fixture.ask(left, version: 5, on: member.client)
-        #expect(answer.errorCode == .none && answer.members.map(\.errorCode) == [.none])
+        let response: LeaveGroupResponse = try fixture.ask(left, version: 5, on: member.client)
+        #expect(response.errorCode == .none && response.members.map(\.errorCode) == [.none])
     }
 }

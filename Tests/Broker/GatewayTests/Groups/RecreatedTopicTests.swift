@@ -10,8 +10,8 @@ import Testing
 @Suite struct RecreatedTopicTests {
     private func commit(_ offset: Int64, by group: String, _ fixture: NodeFixture) throws {
         let member = SimulatedMember(fixture, group: group)
-        let answer: OffsetCommitResponse = try fixture.ask(member.commitRequest(offset), version: 8, on: member.client)
-        #expect(answer.topics.flatMap(\.partitions).map(\.errorCode) == [.none])
+        let response: OffsetCommitResponse = try fixture.ask(member.commitRequest(offset), version: 8, on: member.client)
+        #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [.none])
     }
 
     /// The metadata brings the deletion, and with it the new topic, if one was made.

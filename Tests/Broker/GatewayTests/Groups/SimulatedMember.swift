@@ -68,8 +68,8 @@ struct SimulatedMember {
     }
 
     func heartbeat() throws -> ErrorCode {
-        let answer: HeartbeatResponse = try fixture.ask(heartbeatRequest, version: 4, on: client)
-        return answer.errorCode
+        let response: HeartbeatResponse = try fixture.ask(heartbeatRequest, version: 4, on: client)
+        return response.errorCode
     }
 
     /// An offset of partition 0.
@@ -96,8 +96,8 @@ struct SimulatedMember {
 extension NodeFixture {
     func describe(_ group: String) throws -> DescribeGroupsResponse.DescribedGroup? {
         let request = DescribeGroupsRequest.with { $0.groups = [group] }
-        let answer: DescribeGroupsResponse = try ask(request, version: 5, on: connect())
-        return answer.groups.first
+        let response: DescribeGroupsResponse = try ask(request, version: 5, on: connect())
+        return response.groups.first
     }
 
     /// Of partition 0; -1: none.
@@ -115,7 +115,7 @@ extension NodeFixture {
                 }
             ]
         }
-        let answer: OffsetFetchResponse = try ask(request, version: 9, on: connect())
-        return answer.groups.first?.topics.first?.partitions.first?.committedOffset
+        let response: OffsetFetchResponse = try ask(request, version: 9, on: connect())
+        return response.groups.first?.topics.first?.partitions.first?.committedOffset
     }
 }

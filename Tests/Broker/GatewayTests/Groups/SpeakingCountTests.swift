@@ -10,15 +10,15 @@ import Testing
 @Suite struct SpeakingCountTests {
     private func speaking(_ fixture: NodeFixture) -> Int { fixture.cores.map(\.gateway.disconnects.memberConnectionCount).reduce(0, +) }
 
-    @Test(arguments: [3, 9] as [Int16]) func whoHangsUpWhileItWaitsForTheOthersIsNotCounted(version: Int16) throws {
+    @Test(arguments: [3, 9] as [Int16]) func aMemberThatDisconnectsWhileItWaitsIsNotCounted(version: Int16) throws {
         let fixture = try NodeFixture()
         var first = SimulatedMember(fixture, group: "g")
         #expect(try first.joinAlone() == .none && speaking(fixture) == 1)
         for _ in 0..<5 {
             var late = SimulatedMember(fixture, group: "g", core: 1)
             if version > 3 {
-                let told: JoinGroupResponse = try fixture.ask(late.joinRequest, version: version, on: late.client)
-                late.id = told.memberId
+                let reported: JoinGroupResponse = try fixture.ask(late.joinRequest, version: version, on: late.client)
+                late.id = reported.memberId
             }
             try fixture.send(late.joinRequest, version: version, on: late.client)
             #expect(speaking(fixture) == 2)

@@ -13,8 +13,8 @@ struct LoginTests {
     private static let listener = ListenerName("SASL_SSL")
     private typealias Client = (connection: Connection, output: ScriptedOutput)
 
-    private func fixture(directories: [UInt64] = [], change: (inout LoginRules) -> Void = { _ in }) -> GatewayFixture {
-        var rules = LoginRules([.plain, .scram(.sha256)])
+    private func fixture(directories: [UInt64] = [], change: (inout SaslSettings) -> Void = { _ in }) -> GatewayFixture {
+        var rules = SaslSettings([.plain, .scram(.sha256)])
         rules.passwords = PlainPasswords(["alice": "alice-secret", "bob": "bob-secret"])
         change(&rules)
         let salt: [UInt8] = [1, 2, 3]
@@ -47,7 +47,7 @@ struct LoginTests {
         try gateway.ask(MetadataRequest(), version: 9, on: client, as: MetadataResponse.self) != nil
     }
 
-    @Test func nothingButTheVersionsIsToldBeforeIt() throws {
+    @Test func onlyApiVersionsIsServedBeforeAuthentication() throws {
         let gateway = fixture()
         let early = gateway.connect(through: Self.listener)
         #expect(try !isServed(early, gateway) && !early.connection.isOpen)
@@ -96,9 +96,9 @@ struct LoginTests {
         try gateway.send(MetadataRequest(), version: 9, on: client.connection)
         #expect(client.connection.isOpen && client.connection.principal == .anonymous)
         gateway.advance(by: .milliseconds(100))
-        let answers = try gateway.answers(client.output, version: 2, as: SaslAuthenticateResponse.self)
-        #expect(answers.map(\.errorCode) == [.saslAuthenticationFailed])
-        #expect(answers.first?.errorMessage == "Authentication failed: Invalid username or password")
+        let responses = try gateway.answers(client.output, version: 2, as: SaslAuthenticateResponse.self)
+        #expect(responses.map(\.errorCode) == [.saslAuthenticationFailed])
+        #expect(responses.first?.errorMessage == "Authentication failed: Invalid username or password")
         #expect(!client.connection.isOpen)
     }
 
@@ -111,8 +111,8 @@ struct LoginTests {
             var scram = ScramClient(.sha256, user: user, password: password)
             let asked = try #require(try prove(scram.first, client, gateway))
             let proof = scram.prove(to: Array(asked.authBytes.readableBytesView))
-            let answer = try prove(try #require(proof), client, gateway)
-            #expect(answer.map { scram.isProven(by: Array($0.authBytes.readableBytesView)) } ?? false == isRight)
+            let response = try prove(try #require(proof), client, gateway)
+            #expect(response.map { scram.isProven(by: Array($0.authBytes.readableBytesView)) } ?? false == isRight)
             #expect(client.connection.principal == (isRight ? Principal(name: "carol") : .anonymous))
         }
     }
@@ -124,16 +124,16 @@ struct LoginTests {
         }
         let client = gateway.connect(through: Self.listener)
         #expect(try choose("OAUTHBEARER", client, gateway) == ErrorCode.none)
-        let told = try #require(try prove(BearerServer.message(with: "none"), client, gateway))
-        #expect(told.errorCode == .none && String(buffer: told.authBytes) == #"{"status":"invalid_token"}"#)
+        let reported = try #require(try prove(BearerServer.message(with: "none"), client, gateway))
+        #expect(reported.errorCode == .none && String(buffer: reported.authBytes) == #"{"status":"invalid_token"}"#)
         #expect(try prove(BearerServer.acknowledgement, client, gateway) == nil && client.connection.principal == .anonymous)
         gateway.advance(by: .milliseconds(100))
-        let answers = try gateway.answers(client.output, version: 2, as: SaslAuthenticateResponse.self)
-        #expect(answers.map(\.errorCode) == [.saslAuthenticationFailed] && !client.connection.isOpen)
-        #expect(answers.first?.errorMessage == #"{"status":"invalid_token"}"#)
+        let responses = try gateway.answers(client.output, version: 2, as: SaslAuthenticateResponse.self)
+        #expect(responses.map(\.errorCode) == [.saslAuthenticationFailed] && !client.connection.isOpen)
+        #expect(responses.first?.errorMessage == #"{"status":"invalid_token"}"#)
     }
 
-    @Test func anotherMechanismIsRefusedAndTold() throws {
+    @Test func anotherMechanismIsRejectedAndReported() throws {
         let gateway = fixture()
         for name in ["SCRAM-SHA-512", "GSSAPI", "plain", ""] {
             let client = gateway.connect(through: Self.listener)
@@ -142,7 +142,7 @@ struct LoginTests {
         }
     }
 
-    @Test func itHoldsForItsTimeAndIsDoneAnewByTheSameUser() throws {
+    @Test func aSessionExpiresAndTheSameUserReauthenticates() throws {
         let gateway = fixture { $0.sessionMax = .seconds(4) }
         let client = gateway.connect(through: Self.listener)
         for _ in 0..<3 {
@@ -182,7 +182,7 @@ struct LoginTests {
         }
     }
 
-    @Test func whoDoesNotLogInHoldsNoConnectionForLong() throws {
+    @Test func anUnauthenticatedConnectionIsClosedSoon() throws {
         let gateway = fixture { $0.frameBytesMax = 1000 }
         let silent = gateway.connect(through: Self.listener)
         let loggedIn = gateway.connect(through: Self.listener)

@@ -11,7 +11,7 @@ import Testing
         try fixture.ask(MetadataRequest.with { $0.topics = nil }, version: 12, on: fixture.connect())
     }
 
-    @Test func whoIsNotInTheListLeadsNothing() throws {
+    @Test func anUnlistedBrokerLeadsNothing() throws {
         let fixture = try NodeFixture()
         let before = try metadata(fixture)
         #expect(before.brokers.map(\.nodeId) == [1] && before.controllerId == 1)

@@ -54,7 +54,7 @@ struct AddressProbesTests {
         probes = AddressProbes(requests)
     }
 
-    @Test func whatIsAskedIsTriedAndWhatWasFoundIsTold() throws {
+    @Test func requestedAddressesAreProbedAndTheResultsReturned() throws {
         let heard = Heard<[String]>()
         _ = probes.ask(NodeID(2), toTry: addresses) { heard.note($0) }
         let request = try sent.request()
@@ -76,9 +76,9 @@ struct AddressProbesTests {
     @Test func aNodeThatDoesNotKnowTheQuestionSaysNothing() throws {
         let heard = Heard<[String]>()
         _ = probes.ask(NodeID(2), toTry: addresses) { heard.note($0) }
-        var answer = ByteBuffer(bytes: [1])
-        answer.writeInteger(UInt64(0))
-        requests.complete(try sent.request().number, with: answer)
+        var response = ByteBuffer(bytes: [1])
+        response.writeInteger(UInt64(0))
+        requests.complete(try sent.request().number, with: response)
         #expect(heard.all == [])
     }
 

@@ -12,12 +12,12 @@ import Testing
         return try NodeFixture(partitions: 1, limits: limits)
     }
 
-    @Test func theVolumeIsToldWithItsSize() throws {
+    @Test func theVolumeIsReportedWithItsSize() throws {
         let fixture = try fixture()
         fixture.environment.simulatedDisk.fill(leaving: 100 << 20)
-        let answer: DescribeLogDirsResponse = try fixture.ask(
+        let response: DescribeLogDirsResponse = try fixture.ask(
             DescribeLogDirsRequest.with { $0.topics = nil }, version: 4, on: fixture.connect())
-        let directory = try #require(answer.results.first)
+        let directory = try #require(response.results.first)
         #expect(directory.usableBytes == 100 << 20)
         #expect(directory.totalBytes > directory.usableBytes)
     }
@@ -39,9 +39,9 @@ import Testing
                 }
             }
         }
-        let answer: AlterReplicaLogDirsResponse = try fixture.ask(request, version: 2, on: fixture.connect())
-        #expect(answer.results.map(\.topicName) == [NodeFixture.topic, "none"])
-        #expect(answer.results[0].partitions.map(\.errorCode) == [.logDirNotFound, .none])
-        #expect(answer.results[1].partitions.map(\.errorCode) == [.logDirNotFound, .unknownTopicOrPartition])
+        let response: AlterReplicaLogDirsResponse = try fixture.ask(request, version: 2, on: fixture.connect())
+        #expect(response.results.map(\.topicName) == [NodeFixture.topic, "none"])
+        #expect(response.results[0].partitions.map(\.errorCode) == [.logDirNotFound, .none])
+        #expect(response.results[1].partitions.map(\.errorCode) == [.logDirNotFound, .unknownTopicOrPartition])
     }
 }

@@ -11,7 +11,7 @@ import Testing
 
 /// What a node needs in order to be recovered after its cluster has lost a majority.
 @Suite struct RecoveryPreparationTests {
-    @Test func aNodeThatRestartsAloneKnowsAUserWhoWasCreatedShortlyBefore() throws {
+    @Test func aNodeThatRestartsAloneKnowsARecentlyCreatedUser() throws {
         let cluster = try ClusterFixture(nodes: 3)
         let request = AlterUserScramCredentialsRequest.with {
             $0.upsertions = [

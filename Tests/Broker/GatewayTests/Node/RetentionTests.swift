@@ -50,8 +50,8 @@ import Testing
             for time in times { try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: time) }
             let records = try builder.finish()
             let request = NodeFixture.produce(records, to: name)
-            let answer: ProduceResponse = try fixture.ask(request, version: 8, on: fixture.connect())
-            let partition = answer.responses[0].partitionResponses[0]
+            let response: ProduceResponse = try fixture.ask(request, version: 8, on: fixture.connect())
+            let partition = response.responses[0].partitionResponses[0]
             #expect(partition.errorCode == .none)
             return partition.baseOffset
         }
@@ -70,8 +70,8 @@ import Testing
                     }
                 ]
             }
-            let answer: ListOffsetsResponse = try fixture.ask(request, version: 4, on: fixture.connect())
-            return answer.topics[0].partitions[0].offset
+            let response: ListOffsetsResponse = try fixture.ask(request, version: 4, on: fixture.connect())
+            return response.topics[0].partitions[0].offset
         }
     }
 
@@ -150,8 +150,8 @@ import Testing
                 }
             ]
         }
-        let answer: IncrementalAlterConfigsResponse = try fixture.ask(subtraction, version: 1, on: fixture.connect())
-        #expect(answer.responses.map(\.errorCode) == [.none])
+        let response: IncrementalAlterConfigsResponse = try fixture.ask(subtraction, version: 1, on: fixture.connect())
+        #expect(response.responses.map(\.errorCode) == [.none])
         for topic in [kept, altered] { try topic.produce([Self.now - Self.year]) }
         advance(fixture, by: .seconds(30))
         #expect(try kept.count == 1)

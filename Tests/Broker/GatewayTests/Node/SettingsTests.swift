@@ -7,7 +7,7 @@ import TransactionCoordinator
 @testable import Node
 
 @Suite struct SettingsTests {
-    @Test func whatIsToldAsADefaultIsTheDefault() {
+    @Test func theReportedDefaultIsTheRealDefault() {
         var limits = Limits()
         let defaults = BrokerConfigs.all.compactMap { config in config.defaultValue.map { (config.name, $0) } }
         limits.adopt(BrokerSettings(staticConfigs: Dictionary(uniqueKeysWithValues: defaults)))

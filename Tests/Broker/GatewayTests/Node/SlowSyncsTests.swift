@@ -4,7 +4,7 @@ import Testing
 @testable import Node
 
 struct SlowSyncsTests {
-    @Test func aSlowDiskIsToldAtOnceAndThenOnceAMinute() {
+    @Test func aSlowDiskIsLoggedAtOnceAndThenOnceAMinute() {
         var syncs = SlowSyncs()
         let start = Instant.origin + .seconds(100)
         #expect(syncs.note(.milliseconds(1200), at: start)?.hasPrefix("the disk took 1200 ms") == true)

@@ -38,8 +38,8 @@ import Testing
         _ fixture: NodeFixture, producer: Int64, sequence: Int32, timestamp: Int64
     ) throws -> Appended {
         let records = try batch(producer: producer, sequence: sequence, timestamp: timestamp)
-        let answer = try fixture.ask(NodeFixture.produce(records), version: 9, on: fixture.connect(), as: ProduceResponse.self)
-        let partition = try #require(answer.responses.first?.partitionResponses.first)
+        let response = try fixture.ask(NodeFixture.produce(records), version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        let partition = try #require(response.responses.first?.partitionResponses.first)
         return Appended(code: partition.errorCode, offset: partition.baseOffset)
     }
 
@@ -56,8 +56,8 @@ import Testing
                 }
             ]
         }
-        let answer = try fixture.ask(request, version: 0, on: fixture.connect(), as: DescribeProducersResponse.self)
-        return try #require(answer.topics.first?.partitions.first).activeProducers.count
+        let response = try fixture.ask(request, version: 0, on: fixture.connect(), as: DescribeProducersResponse.self)
+        return try #require(response.topics.first?.partitions.first).activeProducers.count
     }
 
     @Test func aBatchThatIsSentAgainIsKnownHoweverOldItsRecordsAre() throws {
@@ -83,8 +83,8 @@ import Testing
             request.topicData[0].partitionData +=
                 NodeFixture.produce(try batch(producer: 5, sequence: sequence, timestamp: 1000)).topicData[0].partitionData
         }
-        let answer = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
-        #expect(answer.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none, .none, .none])
+        let response = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(response.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.none, .none, .none])
         #expect(try produce(fixture, producer: 5, sequence: 1, timestamp: 1000) == stored(at: 2))
         #expect(try produce(fixture, producer: 5, sequence: 4, timestamp: 1000).code == .outOfOrderSequenceNumber)
     }

@@ -39,17 +39,17 @@ struct PendingProduceTests {
     }
 
     private func ask(_ fixture: GatewayFixture, _ request: ProduceRequest, version: Int16 = 9) throws -> [PartitionAnswer] {
-        let answer = try fixture.ask(request, version: version, on: fixture.connect(), as: ProduceResponse.self)
-        return try #require(answer).responses.flatMap(\.partitionResponses)
+        let response = try fixture.ask(request, version: version, on: fixture.connect(), as: ProduceResponse.self)
+        return try #require(response).responses.flatMap(\.partitionResponses)
     }
 
     @Test func batchesGoToTheCoresOfTheirPartitionsAndAreAnsweredTogether() throws {
         let fixture = GatewayFixture(partitions: 2)
         for engine in fixture.engines { engine.appendOutcome = .success(AppendOutcome(baseOffset: 40, logStart: 2)) }
-        let answers = try ask(fixture, request([(0, try records()), (1, try records()), (2, try records())]))
-        #expect(answers.map(\.errorCode) == [.none, .none, .unknownTopicOrPartition])
-        #expect(answers.map(\.baseOffset) == [40, 40, -1])
-        #expect(answers.map(\.logStartOffset) == [2, 2, -1])
+        let responses = try ask(fixture, request([(0, try records()), (1, try records()), (2, try records())]))
+        #expect(responses.map(\.errorCode) == [.none, .none, .unknownTopicOrPartition])
+        #expect(responses.map(\.baseOffset) == [40, 40, -1])
+        #expect(responses.map(\.logStartOffset) == [2, 2, -1])
         #expect(fixture.engines.map(\.appended.count) == [1, 1])
     }
 
@@ -61,8 +61,8 @@ struct PendingProduceTests {
             $0.producerEpoch = 0
             $0.baseSequence = 0
         }
-        let answers = try ask(fixture, request([(0, try records()), (1, transactional)]))
-        #expect(answers.map(\.errorCode) == [.transactionalIdAuthorizationFailed, .transactionalIdAuthorizationFailed])
+        let responses = try ask(fixture, request([(0, try records()), (1, transactional)]))
+        #expect(responses.map(\.errorCode) == [.transactionalIdAuthorizationFailed, .transactionalIdAuthorizationFailed])
         #expect(fixture.engines.map(\.appended.count) == [0, 0])
     }
 
@@ -71,13 +71,13 @@ struct PendingProduceTests {
         (.staleProducerEpoch(current: 1, got: 0), .invalidProducerEpoch, 3),
         (.outcomeUnknown, .notLeaderOrFollower, -1),
     ])
-    func whatALogRefusesIsAnsweredWithItsStart(error: StorageError, code: ErrorCode, logStart: Int64) throws {
+    func aRejectedAppendReturnsTheLogStartOffset(error: StorageError, code: ErrorCode, logStart: Int64) throws {
         let fixture = GatewayFixture(partitions: 2)
         for engine in fixture.engines { engine.appendOutcome = .failure(error) }
-        let answers = try ask(fixture, request([(0, try records()), (1, try records())]))
-        #expect(answers.map(\.errorCode) == [code, code])
-        #expect(answers.map(\.logStartOffset) == [logStart, logStart])
-        #expect(answers.map(\.baseOffset) == [-1, -1])
+        let responses = try ask(fixture, request([(0, try records()), (1, try records())]))
+        #expect(responses.map(\.errorCode) == [code, code])
+        #expect(responses.map(\.logStartOffset) == [logStart, logStart])
+        #expect(responses.map(\.baseOffset) == [-1, -1])
     }
 
     @Test func recordsAtFaultAreAnsweredWithTheLogsStartAndBrokenBytesAreNot() throws {
@@ -108,9 +108,9 @@ struct PendingProduceTests {
         for engine in fixture.engines {
             engine.appendOutcome = .success(AppendOutcome(baseOffset: 8, logStart: 0, originalTimestamp: 1234))
         }
-        let answers = try ask(fixture, request([(0, try records())]))
-        #expect(answers.map(\.logAppendTimeMs) == [1234])
-        #expect(answers.map(\.baseOffset) == [8])
+        let responses = try ask(fixture, request([(0, try records())]))
+        #expect(responses.map(\.logAppendTimeMs) == [1234])
+        #expect(responses.map(\.baseOffset) == [8])
     }
 
     @Test func internalTopicsTakeNoRecordsFromClients() throws {
@@ -123,11 +123,11 @@ struct PendingProduceTests {
 
     @Test func aTopicWithoutPartitionsIsNotAnswered() throws {
         let fixture = GatewayFixture(partitions: 1)
-        let answer = try fixture.ask(request([]), version: 9, on: fixture.connect(), as: ProduceResponse.self)
-        #expect(answer?.responses.isEmpty ?? false)
+        let response = try fixture.ask(request([]), version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(response?.responses.isEmpty ?? false)
     }
 
-    @Test func whatNobodyAcknowledgesIsClosedOnError() throws {
+    @Test func anErrorWithAcksZeroClosesTheConnection() throws {
         let fixture = GatewayFixture(partitions: 1)
         let client = fixture.connect()
         try fixture.send(request([(0, try records())], acks: 0), version: 9, on: client.connection)

@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    @Test func whoSendsTooMuchRests() throws {
+    @Test func aProducerOverItsQuotaIsThrottled() throws {
         let fixture = Self.fixture([.producedBytes: 1000])
         let client = fixture.connect()
         let first = try #require(try fixture.ask(Self.produce(bytes: 5000), version: 9, on: client, as: ProduceResponse.self))
@@ -47,16 +47,16 @@ import Testing
         #expect(try fixture.answers(client.output, version: 4, as: HeartbeatResponse.self).map(\.throttleTimeMs) == [0])
     }
 
-    @Test func whoReadsTooMuchGetsNothingUntilItHasRested() throws {
+    @Test func aConsumerOverItsQuotaGetsNothingWhileThrottled() throws {
         let fixture = Self.fixture([.fetchedBytes: 20])
         let client = fixture.connect()
         for offset in 0..<3 { try fixture.put(GatewayFixture.batch(at: Int64(offset)), in: 0) }
-        let answers = try (0..<2).map { offset in
+        let responses = try (0..<2).map { offset in
             try #require(try fixture.ask(GatewayFixture.fetch([0: offset], partitionBytesMax: 1), version: 11, on: client))
         }
-        #expect(answers[0].recordBytes == [0: 170] && answers[0].throttleTimeMs == 0)
+        #expect(responses[0].recordBytes == [0: 170] && responses[0].throttleTimeMs == 0)
         // 30 of 200 bytes are left, and another batch has 170.
-        #expect(answers[1].responses.isEmpty && answers[1].throttleTimeMs == 7000)
+        #expect(responses[1].responses.isEmpty && responses[1].throttleTimeMs == 7000)
         try fixture.send(GatewayFixture.fetch([0: 1], partitionBytesMax: 1), version: 11, on: client.connection)
         #expect(try fixture.answers(client.output, version: 11).isEmpty)
         fixture.advance(by: .seconds(7))
@@ -78,7 +78,7 @@ import Testing
                     if !isWaiting[index] {
                         try fixture.send(GatewayFixture.fetch([Int32(index): 0]), version: 11, on: clients[index].connection)
                     }
-                    let response = try fixture.nextAnswer(clients[index].output, version: 11, as: FetchResponse.self)
+                    let response = try fixture.nextResponse(clients[index].output, version: 11, as: FetchResponse.self)
                     isWaiting[index] = response == nil
                     guard let response else { break }
                     bytes[index] += response.recordBytes[Int32(index)] ?? 0
@@ -133,7 +133,7 @@ import Testing
         image.replay(.setQuotas(Self.tester, [.producedBytes: nil]))
         #expect(image.quotas.isEmpty)
         fixture.shared.metadata.publish(image)
-        let answer = try fixture.ask(Self.produce(bytes: 30_000), version: 9, on: fixture.connect(), as: ProduceResponse.self)
-        #expect(answer?.throttleTimeMs == 0)
+        let response = try fixture.ask(Self.produce(bytes: 30_000), version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(response?.throttleTimeMs == 0)
     }
 }

@@ -27,23 +27,23 @@ struct ListOffsetsTests {
                 }
             ]
         }
-        let answer = try fixture.ask(request, version: version, on: fixture.connect(), as: ListOffsetsResponse.self)
-        return try #require(answer).topics.flatMap(\.partitions)
+        let response = try fixture.ask(request, version: version, on: fixture.connect(), as: ListOffsetsResponse.self)
+        return try #require(response).topics.flatMap(\.partitions)
     }
 
     @Test func partitionsAreAnsweredInTheOrderAsked() throws {
         let fixture = GatewayFixture(partitions: 3)
-        let answers = try ask(fixture, [(2, -1, -1), (0, -1, -1), (9, -1, -1), (1, -1, -1)])
-        #expect(answers.map(\.partitionIndex) == [2, 0, 9, 1])
-        #expect(answers.map(\.errorCode) == [.none, .none, .unknownTopicOrPartition, .none])
-        #expect(answers.map(\.offset) == [7, 7, -1, 7])
+        let responses = try ask(fixture, [(2, -1, -1), (0, -1, -1), (9, -1, -1), (1, -1, -1)])
+        #expect(responses.map(\.partitionIndex) == [2, 0, 9, 1])
+        #expect(responses.map(\.errorCode) == [.none, .none, .unknownTopicOrPartition, .none])
+        #expect(responses.map(\.offset) == [7, 7, -1, 7])
     }
 
     @Test func aPartitionAskedForTwiceIsAnsweredOnce() throws {
         let fixture = GatewayFixture(partitions: 2)
-        let answers = try ask(fixture, [(0, -1, -1), (1, -1, -1), (0, -2, -1)])
-        #expect(answers.map(\.partitionIndex) == [0, 1])
-        #expect(answers.map(\.errorCode) == [.invalidRequest, .none])
+        let responses = try ask(fixture, [(0, -1, -1), (1, -1, -1), (0, -2, -1)])
+        #expect(responses.map(\.partitionIndex) == [0, 1])
+        #expect(responses.map(\.errorCode) == [.invalidRequest, .none])
     }
 
     @Test func anEpochOtherThanMinusOneIsCompared() throws {
@@ -52,7 +52,7 @@ struct ListOffsetsTests {
         #expect(fixture.engines.flatMap(\.queries).map(\.currentLeaderEpoch) == [nil, -2, 0, 5])
     }
 
-    @Test func whatStandsInTheArchiveIsToldByTheLeader() throws {
+    @Test func theLeaderReturnsTheOffsetsOfTieredStorage() throws {
         let fixture = GatewayFixture(partitions: 1)
         for timestamp: Int64 in [-4, -5, -6] { _ = try ask(fixture, [(0, timestamp, -1)]) }
         let kinds = fixture.engines.flatMap(\.queries).map { "\($0.kind)" }

@@ -50,7 +50,7 @@ import Testing
         #expect(group.verdict(preferring: nodes) == .refound(on: NodeID(1), after: Term(100)) && group.hasLostMajority)
     }
 
-    @Test func whatIsLeftGoesOn() {
+    @Test func theGroupRecoversFromTheSurvivingReplica() {
         let reports = [Self.report(Self.new(1), last: 9, term: 0), Self.report(Self.old[1]), Self.report(Self.new(3), last: 0, term: 0)]
         #expect(Self.verdict(reports) == .refound(on: NodeID(2), after: Term(100)))
     }
@@ -82,7 +82,7 @@ import Testing
         #expect(Self.verdict(emptied + [Self.report(Self.old[2], voters: [])]) == .waits(for: [NodeID(3)]))
     }
 
-    @Test func whereNothingIsLeftThePartitionBeginsAnew() {
+    @Test func aPartitionWithoutSurvivorsRestartsEmpty() {
         #expect(
             Self.verdict([Self.report(Self.new(2), voters: [Self.old[1]], last: 0, term: 0)], places: [2])
                 == .refound(on: NodeID(2), after: Term(100)))

@@ -51,7 +51,7 @@ import Testing
         #expect(verdict(replica(3, last: 5, .suspected), replica(1, last: 6), replica(2, last: 5), replica(4, last: 9)) == rejoin(at: 6))
     }
 
-    @Test func theNewestConfigurationDecidesWhoIsMissing() {
+    @Test func theNewestConfigurationDecidesWhichVotersAreMissing() {
         #expect(verdict(replica(3, last: 5, .proven), replica(1, last: 5), replica(2, last: 9, of: [2, 3, 4])) == .wait(for: [NodeID(4)]))
     }
 

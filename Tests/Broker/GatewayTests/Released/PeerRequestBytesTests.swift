@@ -90,7 +90,7 @@ import TransactionCoordinator
         try expectResponse(of: RepairCall.self, .checksums([batch], end: 6), "9704", bytes)
     }
 
-    @Test func whoLeavesAGroup() throws {
+    @Test func leaveGroupCallsKeepTheirEncoding() throws {
         let message = LeaveGroupRequest.with {
             $0.groupId = "g"
             $0.members = [.with { ($0.memberId, $0.groupInstanceId) = ("m", "i") }]
@@ -106,7 +106,7 @@ import TransactionCoordinator
         #expect(throws: EntryCodingError.self) { try LeaveGroupCall.decodeResponse(ByteBuffer(bytes: [0, 0, 0, 0])) }
     }
 
-    @Test func whoTakesPartInATransaction() throws {
+    @Test func transactionParticipantCallsKeepTheirEncoding() throws {
         let producer = ProducerIdentity(id: 7, epoch: 2)
         let call = JoinTransactionCall(transactionalID: "t", producer: producer, participants: Self.groups, adds: true)
         try expectRequest(call, "8a", "00000001", "74", "0000000000000007", "0002", Self.groupBytes, "01")
@@ -117,7 +117,7 @@ import TransactionCoordinator
         #expect(throws: EntryCodingError.self) { try JoinTransactionCall.decodeResponse(ByteBuffer(bytes: [0, 0, 0, 0])) }
     }
 
-    @Test func whatMembersHave() throws {
+    @Test func memberReportCallsKeepTheirEncoding() throws {
         try expectRequest(MemberReportsCall(groups: Self.groups), "83", Self.groupBytes)
         try expectRequest(RefoundGroup(group: RaftGroupID(4), after: Term(5)), "84", "0000000000000004", "0000000000000005")
         try expectRequest(LedGroupsCall(groups: Self.groups), "86", Self.groupBytes)

@@ -31,8 +31,8 @@ import Testing
             var builder = RecordBatchBuilder(RecordBatchBuilder.Options())
             try builder.append(key: nil, value: ByteBuffer(repeating: 0x78, count: 2000), timestamp: time(of: number))
             let batch = try builder.finish()
-            let answer: ProduceResponse = try fixture.ask(NodeFixture.produce(batch), version: 9, on: client)
-            try #require(answer.responses[0].partitionResponses[0].errorCode == .none)
+            let response: ProduceResponse = try fixture.ask(NodeFixture.produce(batch), version: 9, on: client)
+            try #require(response.responses[0].partitionResponses[0].errorCode == .none)
         }
         return fixture
     }
@@ -70,8 +70,8 @@ import Testing
             fixture.environment.reads.release()
             fixture.settle()
         }
-        let answers: [Answer] = try fixture.answers(client, version: version)
-        return try #require(answers.first)
+        let responses: [Answer] = try fixture.answers(client, version: version)
+        return try #require(responses.first)
     }
 
     private func deleteRecords(before offset: Int64, _ fixture: NodeFixture) throws {
@@ -84,8 +84,8 @@ import Testing
                 }
             ]
         }
-        let answer: DeleteRecordsResponse = try fixture.ask(request, version: 2, on: fixture.connect())
-        try #require(answer.topics[0].partitions[0].lowWatermark == offset)
+        let response: DeleteRecordsResponse = try fixture.ask(request, version: 2, on: fixture.connect())
+        try #require(response.topics[0].partitions[0].lowWatermark == offset)
     }
 
     private func deleteTopic(_ fixture: NodeFixture) throws {
@@ -93,8 +93,8 @@ import Testing
             $0.timeoutMs = 1000
             $0.topicNames = [NodeFixture.topic]
         }
-        let answer: DeleteTopicsResponse = try fixture.ask(request, version: 5, on: fixture.connect())
-        try #require(answer.responses[0].errorCode == .none)
+        let response: DeleteTopicsResponse = try fixture.ask(request, version: 5, on: fixture.connect())
+        try #require(response.responses[0].errorCode == .none)
         fixture.settle()
     }
 
@@ -102,8 +102,8 @@ import Testing
     @Test(arguments: [(Int16(12), Int32(5000)), (12, 1 << 20), (2, 1 << 20), (0, 5000)])
     func fetchesOfOldRecordsWaitOnTheLane(version: Int16, partitionBytesMax: Int32) throws {
         let fixture = try fixture()
-        let answer: FetchResponse = try ask(fetch(from: 3, partitionBytesMax: partitionBytesMax), version: version, fixture)
-        let partition = try #require(answer.responses.first?.partitions.first)
+        let response: FetchResponse = try ask(fetch(from: 3, partitionBytesMax: partitionBytesMax), version: version, fixture)
+        let partition = try #require(response.responses.first?.partitions.first)
         #expect(partition.errorCode == .none && partition.highWatermark == 20)
         #expect((partition.records?.count ?? 0) > (partitionBytesMax == 5000 ? 4000 : 30_000))
     }
@@ -118,8 +118,8 @@ import Testing
 
     @Test func theDirectoryIsMeasuredOnTheLane() throws {
         let fixture = try fixture()
-        let answer: DescribeLogDirsResponse = try ask(DescribeLogDirsRequest.with { $0.topics = nil }, version: 4, fixture)
-        #expect(answer.results[0].usableBytes > 0)
+        let response: DescribeLogDirsResponse = try ask(DescribeLogDirsRequest.with { $0.topics = nil }, version: 4, fixture)
+        #expect(response.results[0].usableBytes > 0)
     }
 
     @Test func timesOfRecordsForLagAreReadOnTheLane() throws {
@@ -127,18 +127,18 @@ import Testing
         let group = try #require(fixture.cores[0].gateway.metadata.topics[NodeFixture.topic]?.partitions[0].group)
         let before = fixture.environment.simulatedDisk.statistics.bytesRead
         fixture.environment.reads.hold()
-        let told = Mutex<[Int64?]>([])
+        let reported = Mutex<[Int64?]>([])
         let call = RecordTimesCall(offsets: [PartitionOffset(group: group, offset: 5)])
         _ = fixture.node.peerClient.send(call, to: fixture.node.configuration.id) { times in
-            told.withLock { $0 = (times ?? []).map { $0?.milliseconds } }
+            reported.withLock { $0 = (times ?? []).map { $0?.milliseconds } }
         }
         fixture.settle()
-        #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && told.withLock { $0.isEmpty })
+        #expect(fixture.environment.simulatedDisk.statistics.bytesRead == before && reported.withLock { $0.isEmpty })
         fixture.environment.reads.release()
-        #expect(told.withLock { $0 } == [time(of: 5)])
+        #expect(reported.withLock { $0 } == [time(of: 5)])
     }
 
-    @Test func whatWasDeletedMeanwhileIsNotAnswered() throws {
+    @Test func recordsDeletedDuringAReadAreNotReturned() throws {
         let fetched = try fixture()
         let gone: FetchResponse = try ask(fetch(from: 3), version: 12, fetched) { try deleteRecords(before: 10, fetched) }
         #expect(gone.responses[0].partitions[0].errorCode == .offsetOutOfRange)

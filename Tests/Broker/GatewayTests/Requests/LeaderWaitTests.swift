@@ -18,53 +18,53 @@ import Testing
         fixture.leaders.announce(RaftGroupID(UInt64(10_000 + group)), LeaderTable.Leader(node: NodeID(1), term: Term(term)))
     }
 
-    private func wait(for groups: [Int], within timeout: Duration = .seconds(1), _ number: Int, _ told: Told) {
-        core.leaderWaits.whenLed(groups.map { RaftGroupID(UInt64(10_000 + $0)) }, within: timeout) { told.order.append(number) }
+    private func wait(for groups: [Int], within timeout: Duration = .seconds(1), _ number: Int, _ reported: Told) {
+        core.leaderWaits.whenLed(groups.map { RaftGroupID(UInt64(10_000 + $0)) }, within: timeout) { reported.order.append(number) }
     }
 
     @Test func aWaitEndsWithTheLastLeaderOrItsTime() {
-        let told = Told()
-        wait(for: [1, 2], 1, told)
-        wait(for: [2], 2, told)
-        wait(for: [3, 1], within: .milliseconds(100), 3, told)
-        wait(for: [], 4, told)
-        #expect(told.order == [4])
+        let reported = Told()
+        wait(for: [1, 2], 1, reported)
+        wait(for: [2], 2, reported)
+        wait(for: [3, 1], within: .milliseconds(100), 3, reported)
+        wait(for: [], 4, reported)
+        #expect(reported.order == [4])
         elect(2)
         fixture.settle()
-        #expect(told.order == [4, 2])
+        #expect(reported.order == [4, 2])
         elect(1)
         fixture.settle()
-        #expect(told.order == [4, 2, 1])
+        #expect(reported.order == [4, 2, 1])
         fixture.advance(by: .milliseconds(100))
-        #expect(told.order == [4, 2, 1, 3])
+        #expect(reported.order == [4, 2, 1, 3])
         elect(3)
         fixture.advance(by: .seconds(2))
-        #expect(told.order == [4, 2, 1, 3], "each is told once")
+        #expect(reported.order == [4, 2, 1, 3], "each is told once")
     }
 
     @Test func aLeaderThatIsLostAgainIsWaitedForAgain() {
-        let told = Told()
-        wait(for: [1, 2], 1, told)
+        let reported = Told()
+        wait(for: [1, 2], 1, reported)
         elect(1)
         fixture.settle()
         fixture.leaders.resign(RaftGroupID(10_001), from: NodeID(1))
         elect(2)
         fixture.settle()
-        #expect(told.order == [])
+        #expect(reported.order == [])
         elect(1, term: 2)
         fixture.settle()
-        #expect(told.order == [1])
+        #expect(reported.order == [1])
     }
 
     @Test func aNodeThatIsHeardAgainLeadsWhatItLed() {
-        let told = Told()
+        let reported = Told()
         elect(1)
         fixture.leaders.note(NodeID(1), isLost: true)
-        wait(for: [1], 1, told)
+        wait(for: [1], 1, reported)
         fixture.settle()
-        #expect(told.order == [])
+        #expect(reported.order == [])
         fixture.leaders.note(NodeID(1), isLost: false)
         fixture.settle()
-        #expect(told.order == [1])
+        #expect(reported.order == [1])
     }
 }

@@ -18,7 +18,7 @@ import Testing
 
     private func bytesSent(_ fixture: NodeFixture) -> Int { fixture.cores.reduce(0) { $0 + Int($1.gateway.connections.traffic.bytesOut) } }
 
-    @Test func aGroupIsToldAsOftenAsItIsNamedWhileThereIsRoom() throws {
+    @Test func aRepeatedGroupIsDescribedWithinTheBudget() throws {
         let fixture = try fixture(answerBytes: 100_000)
         var member = SimulatedMember(fixture, group: "g")
         #expect(try member.joinAlone(work: String(repeating: "w", count: 1000)) == .none)
@@ -36,7 +36,7 @@ import Testing
         #expect(bytesSent(fixture) - before < 300_000, "the refusals are short")
     }
 
-    @Test func settingsAreToldWhileThereIsRoom() throws {
+    @Test func settingsAreReturnedWithinTheBudget() throws {
         let fixture = try fixture(answerBytes: 100_000)
         let request = DescribeConfigsRequest.with {
             $0.resources = (0..<1000).map { _ in
@@ -47,14 +47,14 @@ import Testing
                 }
             }
         }
-        let answer: DescribeConfigsResponse = try fixture.ask(request, version: 4, on: fixture.connect())
-        #expect(answer.results.count == 1000)
-        #expect(answer.results.first?.errorCode == ErrorCode.none && answer.results.first?.configs.isEmpty == false)
-        #expect(answer.results.last?.errorCode == .policyViolation)
-        #expect(answer.results.last?.errorMessage?.contains("fewer resources") == true)
+        let response: DescribeConfigsResponse = try fixture.ask(request, version: 4, on: fixture.connect())
+        #expect(response.results.count == 1000)
+        #expect(response.results.first?.errorCode == ErrorCode.none && response.results.first?.configs.isEmpty == false)
+        #expect(response.results.last?.errorCode == .policyViolation)
+        #expect(response.results.last?.errorMessage?.contains("fewer resources") == true)
     }
 
-    @Test(arguments: [Int16(1), 5, 8]) func committedMetadataIsToldWhileThereIsRoom(version: Int16) throws {
+    @Test(arguments: [Int16(1), 5, 8]) func committedMetadataIsReturnedWithinTheBudget(version: Int16) throws {
         let fixture = try fixture(answerBytes: 100_000)
         let member = SimulatedMember(fixture, group: "g")
         var commit = member.commitRequest(5)
@@ -81,12 +81,12 @@ import Testing
                 }
             ]
         }
-        let answer: OffsetFetchResponse = try fixture.ask(request, version: version, on: member.client)
+        let response: OffsetFetchResponse = try fixture.ask(request, version: version, on: member.client)
         let code =
             switch version {
-            case 8...: answer.groups[0].errorCode
-            case 2...: answer.errorCode
-            default: answer.topics[0].partitions[0].errorCode
+            case 8...: response.groups[0].errorCode
+            case 2...: response.errorCode
+            default: response.topics[0].partitions[0].errorCode
             }
         #expect(code == .policyViolation)
         #expect(try fixture.committed("g") == 5)
@@ -107,11 +107,11 @@ import Testing
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
             .listTransactions, .describeTransactions, .consumerGroupHeartbeat, .consumerGroupDescribe,
         ]
-        let told = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
-        if !others.contains(api) { #expect(told.contains(.policyViolation), "\(api): \(told)") }
+        let reported = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
+        if !others.contains(api) { #expect(reported.contains(.policyViolation), "\(api): \(reported)") }
     }
 
-    @Test func whoAsksIsFixedWhenTheRequestIsAdmitted() throws {
+    @Test func thePrincipalIsFixedWhenTheRequestIsAdmitted() throws {
         let fixture = try fixture()
         let server = ScriptedServer()
         let connections = CoreConnections(

@@ -134,7 +134,7 @@ import Testing
 
     /// The state of an authenticated client whose next token is being verified.
     private static func reauthentication() throws -> Login {
-        var rules = LoginRules([.plain])
+        var rules = SaslSettings([.plain])
         rules.passwords = PlainPasswords(["alice": "secret"])
         var login = Login(rules)
         _ = login.choose("PLAIN", isBare: false)
@@ -238,7 +238,7 @@ import Testing
 
     @Test func unauthenticatedConnectionsAreOneClientAndAuthenticatedOnesTheirPrincipal() {
         let listener = ListenerName("SASL_PLAINTEXT")
-        let fixture = GatewayFixture(partitions: 1, logins: [listener: LoginRules([])])
+        let fixture = GatewayFixture(partitions: 1, logins: [listener: SaslSettings([])])
         let (first, second) = (fixture.connect(through: listener).connection, fixture.connect(through: listener).connection)
         #expect(first.memory.share.key == .unauthenticated && first.memory.share === second.memory.share)
         #expect(fixture.connect().connection.memory.share.key == .address("198.51.100.7"))
@@ -248,7 +248,7 @@ import Testing
 
     @Test func anUnauthenticatedConnectionIsNotReadWhileItWaitsForItsTurn() {
         let listener = ListenerName("SASL_PLAINTEXT")
-        let fixture = GatewayFixture(partitions: 1, logins: [listener: LoginRules([])])
+        let fixture = GatewayFixture(partitions: 1, logins: [listener: SaslSettings([])])
         let (connection, output) = fixture.connect(through: listener)
         connection.received(ByteBuffer(integer: Int32(100_000)), at: .origin)
         connection.received(ByteBuffer(repeating: 0, count: 1000), at: .origin)

@@ -25,7 +25,7 @@ final class GatewayFixture {
     init(
         partitions: Int, configs: [String: String] = [:], limits: Limits = Limits(),
         peerClient: any PeerClient = DetachedPeerClient(),
-        logins: [ListenerName: LoginRules] = [:], authorization: Authorizer.Settings? = nil,
+        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil,
         change: (inout MetadataImage) -> Void = { _ in }
     ) {
         let groups = (0..<partitions).map { RaftGroupID(RaftGroupID.firstPartition.rawValue + UInt64($0)) }
@@ -99,12 +99,12 @@ final class GatewayFixture {
         _ output: ScriptedOutput, version: Int16, as: Answer.Type = FetchResponse.self
     ) throws -> [Answer] {
         var answers: [Answer] = []
-        while let answer = try nextAnswer(output, version: version, as: Answer.self) { answers.append(answer) }
+        while let response = try nextResponse(output, version: version, as: Answer.self) { answers.append(response) }
         return answers
     }
 
     /// The first answer that was not looked at yet.
-    func nextAnswer<Answer: ResponseMessage>(_ output: ScriptedOutput, version: Int16, as: Answer.Type) throws -> Answer? {
+    func nextResponse<Answer: ResponseMessage>(_ output: ScriptedOutput, version: Int16, as: Answer.Type) throws -> Answer? {
         guard var frame = output.takeFrame() else { return nil }
         frame.moveReaderIndex(forwardBy: Answer.apiKey.responseHeaderVersion(version) == 0 ? 4 : 5)
         return try Answer.decode(frame.slice(), version: version)

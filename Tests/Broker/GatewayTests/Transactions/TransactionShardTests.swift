@@ -26,21 +26,21 @@ import TransactionCoordinator
     ) throws -> Value {
         let group = try #require(fixture.cores[0].gateway.metadata.transactionShards).group(for: name)
         let shard = try #require(fixture.cores.lazy.compactMap { $0.gateway.transactions[group] }.first)
-        var answer: Result<Value, CoordinatorError>?
-        shard.perform(onFullDisk: true, reply: { answer = $0 }) { transactions, decision in
-            operation(transactions, { answer = $0 }, &decision)
+        var response: Result<Value, CoordinatorError>?
+        shard.perform(onFullDisk: true, reply: { response = $0 }) { transactions, decision in
+            operation(transactions, { response = $0 }, &decision)
         }
         fixture.settle()
-        return try #require(answer).get()
+        return try #require(response).get()
     }
 
     /// The first is told to come again: there is no id at hand yet.
     private func begin(_ name: String) throws -> ProducerIdentity {
         for _ in 0..<2 {
-            let answer: ProducerAnswer = try perform(name) {
+            let response: ProducerResult = try perform(name) {
                 $0.initialize(name, timeoutMilliseconds: 1000, as: nil, reply: $1, &$2)
             }
-            if case .success(let producer) = answer { return producer }
+            if case .success(let producer) = response { return producer }
         }
         throw ErrorCode.coordinatorLoadInProgress.asFailure
     }
@@ -68,12 +68,13 @@ import TransactionCoordinator
 
     @Test func anOutcomeGetsToThePartitionsOfItsTransaction() throws {
         let producer = try begin("payments")
-        let joined: TransactionAnswer = try perform("payments") { [partition] in $0.join("payments", producer, [partition], reply: $1, &$2)
+        let joined: OpenTransactionResult = try perform("payments") { [partition] in
+            $0.join("payments", producer, [partition], reply: $1, &$2)
         }
         #expect(try joined.get().number == 1)
         try append(producer, transaction: 1)
         #expect(stableOffset == 0)
-        let ended: ProducerAnswer = try perform("payments") {
+        let ended: ProducerResult = try perform("payments") {
             $0.end("payments", producer, commits: true, raisesEpoch: true, reply: $1, &$2)
         }
         #expect(try ended.map(\.id).get() == producer.id)
@@ -81,9 +82,9 @@ import TransactionCoordinator
         #expect(try describe("payments")?.phase == .committed)
     }
 
-    @Test func whatNobodyEndsIsAbortedInTimeAlsoByTheNextCoordinator() throws {
+    @Test func anAbandonedTransactionTimesOutUnderTheNextCoordinatorToo() throws {
         let producer = try begin("payments")
-        let _: TransactionAnswer = try perform("payments") { [partition] in $0.join("payments", producer, [partition], reply: $1, &$2) }
+        let _: OpenTransactionResult = try perform("payments") { [partition] in $0.join("payments", producer, [partition], reply: $1, &$2) }
         try append(producer, transaction: 1)
         fixture.node.checkpointAll {}
         fixture.settle()

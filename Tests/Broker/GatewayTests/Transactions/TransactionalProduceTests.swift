@@ -27,11 +27,11 @@ import Testing
             ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (Self.name, 60_000, -1, -1)
         }
         for _ in 0..<100 {
-            let answer = try fixture.ask(request, version: 5, on: client, as: InitProducerIdResponse.self)
-            if answer.errorCode.isNone { return Producer(id: answer.producerId, epoch: answer.producerEpoch) }
-            guard answer.errorCode.retriable else { throw NodeFixture.NoAnswer(request: "\(answer.errorCode)") }
+            let response = try fixture.ask(request, version: 5, on: client, as: InitProducerIdResponse.self)
+            if response.errorCode.isNone { return Producer(id: response.producerId, epoch: response.producerEpoch) }
+            guard response.errorCode.retriable else { throw NodeFixture.NoResponse(request: "\(response.errorCode)") }
         }
-        throw NodeFixture.NoAnswer(request: "InitProducerId")
+        throw NodeFixture.NoResponse(request: "InitProducerId")
     }
 
     private func records(of producer: Producer, to partitions: [Int32]) throws -> ProduceRequest {
@@ -57,14 +57,14 @@ import Testing
         let request = DescribeProducersRequest.with {
             $0.topics = [.with { ($0.name, $0.partitionIndexes) = (NodeFixture.topic, [partition]) }]
         }
-        let answer = try fixture.ask(request, version: 0, on: client, as: DescribeProducersResponse.self)
-        return try #require(answer.topics.first?.partitions.first).activeProducers.contains { $0.currentTxnStartOffset >= 0 }
+        let response = try fixture.ask(request, version: 0, on: client, as: DescribeProducersResponse.self)
+        return try #require(response.topics.first?.partitions.first).activeProducers.contains { $0.currentTxnStartOffset >= 0 }
     }
 
     @Test func theFirstRecordsMakeAllTheirPartitionsTakePart() throws {
         let producer = try begin()
-        let answer = try fixture.ask(try records(of: producer, to: [0, 1, 2, 3]), version: 12, on: client, as: ProduceResponse.self)
-        #expect(codes(answer) == [.none, .none, .none, .none])
+        let response = try fixture.ask(try records(of: producer, to: [0, 1, 2, 3]), version: 12, on: client, as: ProduceResponse.self)
+        #expect(codes(response) == [.none, .none, .none, .none])
         for partition in 0..<4 as Range<Int32> { #expect(try isOpen(in: partition)) }
         let end = EndTxnRequest.with {
             ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (Self.name, producer.id, producer.epoch, true)
@@ -82,8 +82,8 @@ import Testing
             $0.v3AndBelowTopics = [.with { ($0.name, $0.partitions) = (NodeFixture.topic, [0, 2]) }]
         }
         _ = try fixture.ask(add, version: 3, on: client, as: AddPartitionsToTxnResponse.self)
-        let answer = try fixture.ask(try records(of: producer, to: [0, 1, 2, 3]), version: 10, on: client, as: ProduceResponse.self)
-        #expect(codes(answer) == [.none, .invalidTxnState, .none, .invalidTxnState])
+        let response = try fixture.ask(try records(of: producer, to: [0, 1, 2, 3]), version: 10, on: client, as: ProduceResponse.self)
+        #expect(codes(response) == [.none, .invalidTxnState, .none, .invalidTxnState])
     }
 
     /// A batch that waits behind one of a fenced producer does not share its fate.

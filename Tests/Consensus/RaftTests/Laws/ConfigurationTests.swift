@@ -10,7 +10,7 @@ import Testing
         Configuration(voters: ids(1)), Configuration(voters: ids(1, 2, 3), learners: ids(4, 5)),
         Configuration(voters: ids(1, 2, 3), outgoing: ids(3, 4, 5), learners: ids(4)),
     ])
-    func whatIsEncodedDecodesToTheSame(configuration: Configuration) {
+    func aConfigurationRoundTrips(configuration: Configuration) {
         var bytes = ByteBuffer()
         configuration.encode(into: &bytes)
         #expect(Configuration(decoding: bytes) == configuration)

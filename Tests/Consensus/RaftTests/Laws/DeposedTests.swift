@@ -24,13 +24,13 @@ import Testing
         for _ in 0..<4 {
             let ready = journal(&group)
             for message in ready.messages + ready.messagesAfterPersist where message.to == voters[1] {
-                let answer: RaftMessage.Kind
+                let response: RaftMessage.Kind
                 switch message.kind {
-                case .preVote: answer = .preVoteResponse(granted: true)
-                case .vote: answer = .voteResponse(granted: true)
+                case .preVote: response = .preVoteResponse(granted: true)
+                case .vote: response = .voteResponse(granted: true)
                 default: continue
                 }
-                group.step(RaftMessage(from: voters[1], to: voters[0], term: message.term, kind: answer))
+                group.step(RaftMessage(from: voters[1], to: voters[0], term: message.term, kind: response))
             }
         }
         #expect(group.role == .leader)
@@ -45,7 +45,7 @@ import Testing
         return ready
     }
 
-    @Test func whatReplacesALeadersEntriesIsGivenOutAfterItHasHeardOfItsEnd() throws {
+    @Test func replacementEntriesAreDeliveredAfterTheLossOfLeadership() throws {
         var group = try Self.leader()
         let others = (1...2 as ClosedRange<UInt64>).map {
             LogEntry(index: LogIndex($0), term: Term(2), kind: .normal, payload: ByteBuffer(string: "other"))

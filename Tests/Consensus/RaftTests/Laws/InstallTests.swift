@@ -32,7 +32,7 @@ import Testing
         return ready
     }
 
-    @Test func whatTheJournalHasBehindAMarkItWasNeverGivenIsVoid() throws {
+    @Test func aSnapshotVoidsTheConflictingJournalSuffix() throws {
         var group = try Self.follower([Self.entry(1, 2), Self.entry(2, 2)])
         let isInstalled = group.installSnapshot(Self.mark)
         #expect(isInstalled)
@@ -42,7 +42,7 @@ import Testing
         #expect(ready.entries.isEmpty && group.last == Self.mark.position)
     }
 
-    @Test func whatFollowsAMarkInTheJournalStays() throws {
+    @Test func journalEntriesAfterASnapshotMarkStay() throws {
         var group = try Self.follower([Self.entry(1, 2), Self.entry(2, 2), Self.entry(3, 2)])
         let before = Self.journal(&group)
         #expect(before.entries.count == 3)
@@ -53,7 +53,7 @@ import Testing
         #expect(group.last == LogPosition(index: LogIndex(3), term: Term(2)))
     }
 
-    @Test func whoPutsASnapshotInPlaceDoesNotCampaign() throws {
+    @Test func aNodeThatInstallsASnapshotDoesNotCampaign() throws {
         var group = try Self.follower([])
         let early = group.beginInstall(Self.mark)
         #expect(!early, "its new term is not on disk yet")

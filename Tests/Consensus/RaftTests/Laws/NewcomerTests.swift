@@ -20,13 +20,13 @@ import Testing
     private mutating func hear(_ kind: RaftMessage.Kind, from sender: VoterID, in term: UInt64) -> [RaftMessage.Kind] {
         group.step(RaftMessage(from: sender, to: Self.founders[0], term: Term(term), kind: kind))
         var ready = Ready()
-        var answers: [RaftMessage.Kind] = []
+        var responses: [RaftMessage.Kind] = []
         while group.hasReady {
             group.takeReady(into: &ready)
             if let token = ready.token { group.persisted(token) }
-            answers += (ready.messages + ready.messagesAfterPersist).map(\.kind)
+            responses += (ready.messages + ready.messagesAfterPersist).map(\.kind)
         }
-        return answers
+        return responses
     }
 
     private static func append(after previous: UInt64, to last: UInt64, commit: UInt64) -> RaftMessage.Kind {
@@ -45,12 +45,12 @@ import Testing
         #expect(group.role == .follower)
     }
 
-    @Test mutating func itAcknowledgesNothingToALeaderOfItsEarlierLife() {
-        let answers = hear(Self.append(after: 0, to: 3, commit: 0), from: Self.founders[2], in: 7)
-        #expect(answers == [.appendResponse(.rejected(previous: .zero, hint: .zero))] && group.last.index == .zero)
+    @Test mutating func itAcknowledgesNothingToALeaderOfItsPreviousIncarnation() {
+        let responses = hear(Self.append(after: 0, to: 3, commit: 0), from: Self.founders[2], in: 7)
+        #expect(responses == [.appendResponse(.rejected(previous: .zero, hint: .zero))] && group.last.index == .zero)
     }
 
-    @Test mutating func onTheWayItVotesOnlyForWhoHasWhatWasCommittedWhenItCame() {
+    @Test mutating func whileCatchingUpItVotesOnlyForCandidatesWithTheEntriesCommittedBeforeItJoined() {
         _ = hear(Self.append(after: 0, to: 3, commit: 5), from: Self.leader, in: 9)
         group.forgetLeader()
         let short = LogPosition(index: LogIndex(4), term: Term(9))

@@ -44,7 +44,7 @@ import Testing
         #expect(throws: RecoveryError.appliedBeyondLog(applied: LogIndex(8), last: LogIndex(6))) { try Self.group(recovered) }
     }
 
-    @Test func whatTheStateAlreadyHoldsIsNotGivenOutAgain() throws {
+    @Test func appliedEntriesAreNotDeliveredAgain() throws {
         let entries = [Self.entry(6, 2), Self.entry(7, 2), Self.entry(8, 2)]
         var group = try Self.group(
             Recovered(hardState: HardState(term: Term(2), vote: nil), mark: Self.mark, entries: entries, applied: LogIndex(7)))

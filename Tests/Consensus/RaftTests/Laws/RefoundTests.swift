@@ -42,7 +42,7 @@ import Testing
         #expect(applied.prefix(3).map(\.payload) == (0..<3).map { ByteBuffer(string: "\($0)") })
     }
 
-    @Test func whoHasNothingBeginsAnewThoughItNeverVoted() throws {
+    @Test func anEmptyReplicaRestartsTheGroupThoughItNeverVoted() throws {
         var group = try Self.group(Self.newcomer, Self.recovered(0))
         group.campaign()
         #expect(group.role == .follower)

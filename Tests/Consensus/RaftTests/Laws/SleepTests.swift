@@ -21,15 +21,15 @@ import Testing
             if let token = ready.token { group.persisted(token) }
             if let last = ready.committed.last { group.applied(through: last.index) }
             for message in ready.messages + ready.messagesAfterPersist {
-                let answer: RaftMessage.Kind
+                let response: RaftMessage.Kind
                 switch message.kind {
-                case .preVote: answer = .preVoteResponse(granted: true)
-                case .vote: answer = .voteResponse(granted: true)
+                case .preVote: response = .preVoteResponse(granted: true)
+                case .vote: response = .voteResponse(granted: true)
                 case .append(let append):
-                    answer = .appendResponse(.accepted(match: append.entries.last?.index ?? append.previous.index))
+                    response = .appendResponse(.accepted(match: append.entries.last?.index ?? append.previous.index))
                 default: continue
                 }
-                group.step(RaftMessage(from: message.to, to: voters[0], term: message.term, kind: answer))
+                group.step(RaftMessage(from: message.to, to: voters[0], term: message.term, kind: response))
             }
         }
         group.quiesce()

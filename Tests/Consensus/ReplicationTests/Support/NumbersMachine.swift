@@ -17,7 +17,7 @@ final class NumbersMachine: StateMachine {
     var hasLostRecords = false
     /// Bytes of records that have come.
     var recordBytes: Int64 { intake?.taken ?? 0 }
-    private var intake: NeedyIntake?
+    private var intake: StalledIntake?
 
     init(disk: any Disk, directory: String = "numbers") {
         self.disk = disk
@@ -55,7 +55,7 @@ final class NumbersMachine: StateMachine {
     ) -> (any SnapshotIntake)? {
         guard let next = Self.decode(head) else { return nil }
         if needsRecords {
-            intake = NeedyIntake(mark)
+            intake = StalledIntake(mark)
             return intake
         }
         let (disk, directory, bytes) = (disk, directory, file(mark, head))
@@ -115,7 +115,7 @@ final class NumbersMachine: StateMachine {
 }
 
 /// Never gets what it needs.
-private final class NeedyIntake: SnapshotIntake {
+private final class StalledIntake: SnapshotIntake {
     let mark: SnapshotMark
     private(set) var taken: Int64 = 0
     var needs: Range<Int64>? { taken..<Int64.max }

@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func whatTheSystemHasInMemoryIsTold() throws {
+    @Test func cachedDataIsReportedAsCached() throws {
         let file = try disk.open("cached", .create)
         try write([UInt8](repeating: 7, count: 100_000), at: 0, to: file)
         try file.sync()
@@ -83,7 +83,7 @@ import Testing
         #expect(sizes.count > 2 && sizes.allSatisfy { $0 <= 400 << 20 })
     }
 
-    @Test func whatIsStillReadOrHasAnotherNameKeepsItsBytes() throws {
+    @Test func anOpenOrLinkedFileKeepsItsBytes() throws {
         let reader = try disk.open("read", .create)
         try disk.open("linked", .create).truncate(to: 20 << 20)
         try reader.truncate(to: 20 << 20)
@@ -98,7 +98,7 @@ import Testing
         #expect(try disk.open("backup", .read).size() == 20 << 20)
     }
 
-    @Test func whatIsWrittenOutInPartsIsReadAgain() throws {
+    @Test func dataWrittenInPartsIsReadBack() throws {
         let file = try disk.open("parts", .create)
         for part in 0..<3 {
             try write([UInt8](repeating: UInt8(part), count: 5_000), at: Int64(part) * 5_000, to: file)
@@ -158,7 +158,7 @@ import Testing
         #expect(try contents(file) == [1, 2])
     }
 
-    @Test func aFullDeviceIsToldApartFromOtherErrors() throws {
+    @Test func aFullDeviceIsDistinguishedFromOtherErrors() throws {
         // /dev/full refuses every write with ENOSPC.
         try FileManager.default.createSymbolicLink(atPath: disk.directory + "/full", withDestinationPath: "/dev/full")
         let file = try disk.open("full", .readWrite)

@@ -146,7 +146,7 @@ import Testing
         try await node.stop()
     }
 
-    @Test func aClientThatLeavesIsToldAsSuch() async throws {
+    @Test func aCloseByTheClientIsReportedAsSuch() async throws {
         let node = try await TestNode(cores: 1) { _, _ in }
         let port = node.listener.port
         try await BlockingClient.onThread {
@@ -165,18 +165,18 @@ import Testing
     @Test func aDrainAnswersWhatWasStartedAndThenCloses() async throws {
         let node = try await TestNode(cores: 1) { request, core in core.later.append(request) }
         let port = node.listener.port
-        let answers = try await BlockingClient.onThread { () throws -> [Int32?] in
+        let responses = try await BlockingClient.onThread { () throws -> [Int32?] in
             let client = try BlockingClient(port: port)
             try client.send(BlockingClient.request(7))
             var frame = try client.answer()
-            var answers = [frame?.readInteger(as: Int32.self)]
+            var responses = [frame?.readInteger(as: Int32.self)]
             try node.cores.loop(of: 0).submit { [cores = node.cores] in (cores.body(of: 0) as? TestCore)?.connections.drain(.shutdown) }
                 .wait()
             frame = try client.answer()
-            answers.append(frame?.readInteger(as: Int32.self))
-            return answers
+            responses.append(frame?.readInteger(as: Int32.self))
+            return responses
         }
-        #expect(answers == [7, nil])
+        #expect(responses == [7, nil])
         try await node.stop()
     }
 

@@ -8,7 +8,7 @@ import Testing
 
 /// An encrypting handler's part is played by the embedded channel: it takes buffers only.
 @Suite struct PacedOutputTests {
-    private final class Rooms: ChannelInboundHandler {
+    private final class WritabilityRecorder: ChannelInboundHandler {
         typealias InboundIn = Never
         var seen: [Bool] = []
         var errors: [String] = []
@@ -19,7 +19,7 @@ import Testing
     }
 
     private let channel = EmbeddedChannel()
-    private let rooms = Rooms()
+    private let rooms = WritabilityRecorder()
 
     init() throws {
         try channel.pipeline.syncOperations.addHandlers([PacedOutput(bytesMax: 1_000_000), rooms])
@@ -69,7 +69,7 @@ import Testing
         try sent.futureResult.wait()
     }
 
-    @Test func nothingMoreIsHandedOnThanTheSocketTakesAndRoomIsTold() throws {
+    @Test func outputIsLimitedToWhatTheSocketAcceptsAndWritabilityIsReported() throws {
         channel.isWritable = false
         for _ in 0..<11 { channel.write(IOData.byteBuffer(buffer(100_000)), promise: nil) }
         channel.flush()
@@ -92,7 +92,7 @@ import Testing
         #expect(throws: (any Error).self) { try sent.futureResult.wait() }
     }
 
-    @Test func whatWaitsIsDroppedWithTheConnection() throws {
+    @Test func queuedOutputIsDroppedWithTheConnection() throws {
         channel.isWritable = false
         let sent = channel.eventLoop.makePromise(of: Void.self)
         channel.write(IOData.byteBuffer(buffer(10)), promise: sent)

@@ -36,7 +36,7 @@ import Testing
         if reaches == [true, true] { #expect(world.pauseCount == 0, "seed \(seed)") }
     }
 
-    @Test func aBulkConnectionOfAnEarlierLifeIsNotUsed() {
+    @Test func aBulkConnectionOfAPreviousIncarnationIsNotUsed() {
         var pairing = Pairing(choosesHere: true, limits: PeerLimits(), random: SeededRandom(seed: 1))
         pairing.greeted(1, .control, link: 7, isDialled: false, at: .origin)
         pairing.greeted(2, .bulk, link: 6, isDialled: false, at: .origin)

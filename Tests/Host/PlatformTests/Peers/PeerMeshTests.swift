@@ -171,7 +171,7 @@ import Testing
         try await upper.mesh.stop()
     }
 
-    @Test func newsOfANodeReachAllPeers() async throws {
+    @Test func aChangedIntroductionReachesAllPeers() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])
         try await first.wait(for: "the other") { $0.connected.count == 1 }
@@ -210,7 +210,7 @@ import Testing
     }
 
     /// The place where TLS will stand.
-    @Test func whatSecuresAConnectionStandsBeforeIt() async throws {
+    @Test func theSecurityHandlerComesFirstInThePipeline() async throws {
         let secure: PeerMesh.Secure = { channel, isServer, peer in
             guard isServer == (peer == nil) else { throw ChannelError.operationUnsupported }
             try channel.pipeline.syncOperations.addHandler(Flipper())

@@ -54,7 +54,7 @@ import Testing
         try await second.mesh.stop()
     }
 
-    @Test func whoeverIsNoPeerIsClosedAndTheOthersGoOn() async throws {
+    @Test func aNonPeerIsClosedAndTheOthersContinue() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])
         try await first.wait(for: "the other") { $0.connected.count == 1 }
@@ -124,7 +124,7 @@ import Testing
         try await first.mesh.stop()
     }
 
-    @Test func whoSaysNothingIsClosed() async throws {
+    @Test func aSilentConnectionIsClosed() async throws {
         let first = try await TestPeer(1) {
             $0.limits.greetingMax = .milliseconds(300)
             $0.limits.greetingsMax = 3

@@ -64,7 +64,7 @@ import Testing
         return (cluster, inputs)
     }
 
-    @Test func mergedObjectsStayForThoseWhoHaveReadAnEarlierManifest() throws {
+    @Test func mergedObjectsStayForReadersOfAnEarlierManifest() throws {
         let (cluster, inputs) = try merging()
         #expect(Set(inputs).isSubset(of: cluster.recordObjects))
         try cluster.run(for: keep)

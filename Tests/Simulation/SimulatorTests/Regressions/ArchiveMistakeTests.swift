@@ -11,7 +11,7 @@ import Testing
 
 @Suite struct ArchiveMistakeTests {
     @Test(arguments: [true, false])
-    func theHeartbeatTellsAnIdleOwnerFromAStoppedOneDespiteAWrongClock(isRunning: Bool) throws {
+    func theHeartbeatDistinguishesAnIdleOwnerFromAStoppedOneDespiteAWrongClock(isRunning: Bool) throws {
         let cluster = try ScriptedCluster.archiving { $0.heartbeatInterval = .seconds(10) }
         try cluster.createPartition(on: [1])
         try cluster.run(for: .seconds(15))

@@ -84,7 +84,7 @@ import Testing
     @Test func aRestartedNodeAcceptsNoClientsBeforeItHasTheCurrentACLs() throws {
         let cluster = try ScriptedCluster(nodes: 3) { $0.traffic.guests = 1 }
         let acl = AccessRule(.allow, .describe, on: ResourcePattern(.topic, "orders"), to: "User:guest")
-        var hasACL: Bool { cluster.metadata(on: 3)?.rules.contains(acl) ?? false }
+        var hasACL: Bool { cluster.metadata(on: 3)?.acls.contains(acl) ?? false }
         // A server waits a few seconds for partition leaders, and then asks only this.
         var acceptsClients: Bool { cluster.node(3).map { $0.obstacle(needsLeaders: false) == nil } ?? false }
         try cluster.commit(.addRules([acl]), on: 3)

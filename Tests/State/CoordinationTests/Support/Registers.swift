@@ -111,11 +111,11 @@ final class Registers: CoordinatorLogic {
     func add(_ amount: Int64, to name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record, Effect>) {
         let value = image.values[name, default: 0] + amount
         set(name, value, &decision)
-        decision.answer(reply, value)
+        decision.respond(reply, value)
     }
 
     func get(_ name: String, reply: @escaping Reply<Int64>, _ decision: inout Decision<Record, Effect>) {
-        decision.answer(reply, image.values[name, default: 0])
+        decision.respond(reply, image.values[name, default: 0])
     }
 
     func park(_ reply: @escaping Reply<Int64>) { parked.append(reply) }

@@ -13,7 +13,7 @@ struct ConsumerLoadTests {
         for count in 0...reconnects {
             pace.noteHeartbeat(of: .timesOut, isReconnected: count > 0, crowd: crowd, TestCatalog().timing, GroupLimits(), at: .origin)
         }
-        return pace.tell()
+        return pace.advertise()
     }
 
     @Test func theIntervalBoundsTheHeartbeatRateUpToTheConfiguredInterval() {
@@ -21,7 +21,7 @@ struct ConsumerLoadTests {
         #expect([1, 2, 9].map { Self.interval(crowd: 1, reconnects: $0) } == [600, 1200, 2400])
     }
 
-    @Test func librdkafkaIsHeldOnlyWithinTheIntervalThatItWasTold() {
+    @Test func librdkafkaIsHeldOnlyWithinItsAdvertisedInterval() {
         var (pace, limits) = (HeartbeatPace(), GroupLimits())
         // The member has its interval of 300 ms from a node with the default.
         limits.heartbeatPause = .milliseconds(300)
@@ -30,7 +30,7 @@ struct ConsumerLoadTests {
         for (crowd, isReconnected) in heartbeats {
             pace.noteHeartbeat(of: .timesOut, isReconnected: isReconnected, crowd: crowd, TestCatalog().timing, limits, at: .origin)
             holds.append(pace.hold(isJoin: false, isAssigning: false, limits)?.milliseconds)
-            _ = pace.tell()
+            _ = pace.advertise()
         }
         #expect(holds == [nil, 600, 600, 1200, 600, nil, 1200])
     }

@@ -201,9 +201,9 @@ struct ConsumerMembershipTests {
         #expect(member.assignment.topicPartitions.map(\.partitions) == [[0, 1, 2, 3]])
         #expect(member.targetAssignment.topicPartitions.map(\.partitions) == [[0, 1]])
         func explained() -> DescribeGroupsResponse.Rebalance? {
-            let answer = Answer<DescribeGroupsResponse.DescribedGroup>()
-            coordinator.perform { $0.describeExplained("g", version: 6, reply: answer.reply, &$1) }
-            return answer.value?.rebalances.last
+            let response = Answer<DescribeGroupsResponse.DescribedGroup>()
+            coordinator.perform { $0.describeExplained("g", version: 6, reply: response.reply, &$1) }
+            return response.value?.rebalances.last
         }
         #expect(explained()?.waitsFor == ["a"] && explained()?.causes.map(\.memberId) == ["b"] && explained()?.syncMs == -1)
         coordinator.advance(.milliseconds(70))
@@ -217,9 +217,9 @@ struct ConsumerMembershipTests {
         _ = coordinator.stableConsumers("a")
         TestConsumer(coordinator, "b").join()
         func list(_ states: [String], _ types: [String]) -> [String] {
-            let answer = Answer<[ListGroupsResponse.ListedGroup]>()
-            coordinator.perform { $0.list(states: states, types: types, reply: answer.reply, &$1) }
-            return (answer.value ?? []).map(\.groupId)
+            let response = Answer<[ListGroupsResponse.ListedGroup]>()
+            coordinator.perform { $0.list(states: states, types: types, reply: response.reply, &$1) }
+            return (response.value ?? []).map(\.groupId)
         }
         #expect(list(["reconciling"], ["Consumer"]) == ["g"] && list(["stable"], []) == [] && list([], ["classic"]) == [])
     }

@@ -100,7 +100,7 @@ struct GroupMigrationTests {
         }
     }
 
-    @Test func aClassicMemberThatWaitsIsToldToRejoinWhenItsPartitionsAreFree() {
+    @Test func aWaitingClassicMemberMustRejoinWhenItsPartitionsAreFree() {
         let (a, classic) = (coordinator.stableConsumers("a")[0], TestMember(coordinator))
         #expect(classic.rejoin() == [])
         let held = classic.heartbeat(holdFor: .seconds(2))

@@ -44,7 +44,7 @@ struct ReplayTests {
         #expect(group.classic.emptySince == nil)
     }
 
-    @Test func whoIsNotAssignedAnythingGetsNothing() throws {
+    @Test func anUnassignedMemberGetsAnEmptyAssignment() throws {
         let group = try #require(
             after(
                 generation(1, [member("a"), member("b")]), .assignment(generation: 1, byMember: ["a": [1], "b": [2]], syncMilliseconds: 5),
@@ -71,7 +71,7 @@ struct ReplayTests {
         #expect(group.classic.protocolName == nil)
     }
 
-    @Test func whenSomeMembersGoTheOthersMustJoinAnew() throws {
+    @Test func whenSomeMembersLeaveTheOthersMustRejoin() throws {
         let group = try #require(after(generation(1, [member("a"), member("b")]), .membersRemoved(["a"], at: start)))
         #expect(group.classic.phase == .preparing)
         #expect(group.classic.generation == 1)
@@ -121,7 +121,7 @@ struct ReplayTests {
         #expect(after(generation(1, [member("a")]), offsets(5), .deleted) == nil)
     }
 
-    @Test func aDeletedGroupComesBackWithoutAnythingOfItsFormerLife() {
+    @Test func aRecreatedGroupKeepsNoEarlierState() {
         #expect(after(generation(4, [member("a")]), offsets(5), .deleted, offsets(1, [9])) == after(offsets(1, [9])))
     }
 

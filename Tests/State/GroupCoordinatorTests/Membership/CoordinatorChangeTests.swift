@@ -29,7 +29,7 @@ import Testing
         #expect(coordinator.group("g")?.generation == 1)
     }
 
-    @Test func sessionsBeginAnew() {
+    @Test func sessionTimeoutsRestart() {
         let all = members(2)
         coordinator.stable(all)
         coordinator.advance(.seconds(9))
@@ -43,7 +43,7 @@ import Testing
 
     /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a
     /// session of 10 s.
-    @Test func whoWaitsForASilentCoordinatorKeepsItsPlace() {
+    @Test func aMemberThatWaitsForAnUnresponsiveCoordinatorStaysInTheGroup() {
         let all = members(3)
         coordinator.stable(all)
         coordinator.changeLeader(isSilent: true)
@@ -61,7 +61,7 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .rebalanceInProgress && all[2].beat() == .unknownMemberId)
     }
 
-    @Test func nobodyWaitsWithARebalanceForWhoMayHaveDiedWithTheCoordinator() {
+    @Test func aRebalanceDoesNotWaitForMembersThatMayHaveDiedWithTheCoordinator() {
         let all = members(3)
         coordinator.stable(all)
         coordinator.changeLeader(isSilent: true)
@@ -73,7 +73,7 @@ import Testing
         #expect(joins[0].value?.members.count == 2 && all[2].beat() == .unknownMemberId)
     }
 
-    @Test func whoWaitsForAnAssignmentAsksAgain() {
+    @Test func aMemberThatWaitsForAnAssignmentRetries() {
         let all = members(2)
         let joins = all.map { $0.join() }
         coordinator.advance(.milliseconds(10))
@@ -125,7 +125,7 @@ import Testing
         #expect(all[1].sendJoin().value?.errorCode == .unknownMemberId)
     }
 
-    @Test func whoLeftStaysAway() {
+    @Test func aMemberThatLeftStaysRemoved() {
         let all = members(2)
         coordinator.stable(all)
         all[1].leave()

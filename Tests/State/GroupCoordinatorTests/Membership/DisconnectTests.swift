@@ -21,11 +21,11 @@ import Testing
 
     private func causes() -> [RebalanceCause.Kind] { coordinator.group("g")?.history.last?.causes.map(\.kind) ?? [] }
 
-    private func connectAnew(_ member: TestMember) { member.client.connection = ConnectionID(core: 0, serial: 99) }
+    private func connectAgain(_ member: TestMember) { member.client.connection = ConnectionID(core: 0, serial: 99) }
 
     /// Neither removed nor made to join anew, whenever between two heartbeats its connection is dropped, however long they are apart, and
     /// whether others hear of a rebalance at once or late.
-    @Test(arguments: [500, 3000, 10_000, 20_000], [0.01, 0.5, 0.99]) func whoSpeaksAtItsNextHeartbeatKeepsItsPlace(
+    @Test(arguments: [500, 3000, 10_000, 20_000], [0.01, 0.5, 0.99]) func aMemberThatSendsItsNextHeartbeatStays(
         interval: Int, phase: Double
     ) {
         for knownBeats in 1...4 {
@@ -39,12 +39,12 @@ import Testing
             all[1].disconnect()
             // It counts from the last heartbeat, or from the loss of one that was on its way.
             coordinator.advance((knownBeats % 2 == 0 ? interval : interval * (1 - phase)) + .milliseconds(900))
-            connectAnew(all[1])
+            connectAgain(all[1])
             #expect(all[1].beat() == ErrorCode.none && all[0].beat() == ErrorCode.none, "after \(knownBeats) heartbeats")
         }
     }
 
-    @Test func whoIsSilentBeyondItsNextHeartbeatIsReplaced() {
+    @Test func aMemberThatMissesItsNextHeartbeatIsReplaced() {
         for (interval, left) in [(3, 12), (20, 21)] {
             let coordinator = TestCoordinator()
             let all = (0..<2).map { TestMember(coordinator, client: "c\($0)", connection: UInt64($0 + 1)) }
@@ -67,14 +67,14 @@ import Testing
         all[1].beat(every: .seconds(10))
         // It has lost its connection, found its coordinator again, and said so at once.
         coordinator.advance(.seconds(1))
-        connectAnew(all[1])
+        connectAgain(all[1])
         _ = all[1].beat()
         all[1].disconnect()
         coordinator.advance(.seconds(10))
         #expect(all[0].beat() == ErrorCode.none && all[1].beat() == ErrorCode.none)
     }
 
-    @Test func whoseClientIsGoneIsReplacedAfterTheGraceThoughItsHeartbeatsAreNotKnown() {
+    @Test func aDeadClientWithAnUnknownHeartbeatIntervalIsReplacedAfterTheGracePeriod() {
         let all = members(2)
         coordinator.stable(all)
         all[0].client.isProven = true
@@ -90,7 +90,7 @@ import Testing
         #expect(causes() == [.disconnected])
     }
 
-    @Test func whoHearsLateIsCalledWhileTheGraceLasts() {
+    @Test func aMemberWithALateHeartbeatIsNotifiedDuringTheGracePeriod() {
         let all = members(3)
         coordinator.stable(all)
         all[2].beat(every: .seconds(3))
@@ -129,7 +129,7 @@ import Testing
     }
 
     /// kafka-go before 0.4 does so, and is silent for a heartbeat's interval after it has synced.
-    @Test func whoJoinsOverOneConnectionAndLivesOnAnotherIsNotMissedBetweenThem() {
+    @Test func aMemberThatJoinsAndHeartbeatsOnDifferentConnectionsIsNotRemovedBetweenThem() {
         let all = members(3)
         for round in 1...2 as ClosedRange<UInt64> {
             coordinator.stable(all)
@@ -147,7 +147,7 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress)
     }
 
-    @Test func whoKeptItsConnectionThroughARebalanceIsMissedAtOnceAfterTheNext() {
+    @Test func aConnectionKeptThroughARebalanceIsWatchedAtOnceAfterTheNext() {
         let all = members(2)
         coordinator.stable(all)
         _ = all[1].beat()
@@ -159,13 +159,13 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress)
     }
 
-    @Test func whoComesBackWithinTheGraceStaysAMember() {
+    @Test func aMemberThatReconnectsWithinTheGracePeriodStays() {
         let all = members(2)
         coordinator.stable(all)
         _ = all[1].beat()
         all[1].disconnect(isGone: true)
         coordinator.advance(.seconds(1))
-        connectAnew(all[1])
+        connectAgain(all[1])
         #expect(all[1].beat() == .rebalanceInProgress)
         let joins = all.map { $0.sendJoin() }
         #expect(joins[0].value?.members.count == 2 && joins[1].value?.memberId == all[1].id)
@@ -177,7 +177,7 @@ import Testing
         all[1].beat(every: .seconds(3))
         all[1].disconnect()
         coordinator.advance(.milliseconds(500))
-        connectAnew(all[1])
+        connectAgain(all[1])
         #expect(all[1].beat() == ErrorCode.none)
         coordinator.advance(.seconds(30))
         #expect(coordinator.group("g")?.members.count == 2)
@@ -187,7 +187,7 @@ import Testing
         let all = members(1)
         coordinator.stable(all)
         let old = all[0].client.connection
-        connectAnew(all[0])
+        connectAgain(all[0])
         all[0].beat(every: .seconds(3))
         coordinator.perform { [now = coordinator.now] in
             $0.classic.liveness.disconnected(old, member: all[0].id, of: "g", closedAt: now, isGone: true, &$1)
@@ -197,7 +197,7 @@ import Testing
     }
 
     /// A process that dies again and again, each time before its heartbeats are known, would else leave a member behind with each life.
-    @Test func aClientThatBeginsAnewGivesUpItsFormerPlace() {
+    @Test func aClientThatStartsOverGivesUpItsFormerMembership() {
         let first = members(1)[0]
         coordinator.stable([first])
         _ = first.beat()

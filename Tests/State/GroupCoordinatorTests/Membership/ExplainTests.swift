@@ -13,7 +13,7 @@ import Testing
         coordinator.logic.classic.reporter.explain("g", at: GroupDecision(now: coordinator.now, wallTime: coordinator.wallTime))
     }
 
-    @Test func aRebalanceTellsItsCauseAndCourse() throws {
+    @Test func aRebalanceReportsItsCauseAndTimeline() throws {
         let (a, b) = (TestMember(coordinator, client: "a"), TestMember(coordinator, client: "b", connection: 2))
         coordinator.stable([a])
         let join = b.join()
@@ -28,7 +28,7 @@ import Testing
         #expect(fact.causes == [RebalanceCause(.memberJoined, member: b.id, clientID: "b")])
     }
 
-    @Test func aRebalanceUnderWayIsToldLast() throws {
+    @Test func aRunningRebalanceIsListedLast() throws {
         let (a, b) = (TestMember(coordinator, client: "a"), TestMember(coordinator, client: "b", connection: 2))
         coordinator.stable([a])
         b.join()
@@ -39,7 +39,7 @@ import Testing
         #expect(explain()?.history.count == 2 && coordinator.group("g")?.history.count == 1)
     }
 
-    @Test func whyTheLastMembersWentIsTold() throws {
+    @Test func theReasonWhyTheLastMembersLeftIsReported() throws {
         let (a, b) = (TestMember(coordinator, client: "a"), TestMember(coordinator, client: "b", connection: 2))
         coordinator.stable([a, b])
         b.leave()

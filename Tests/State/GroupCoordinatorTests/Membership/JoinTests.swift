@@ -36,7 +36,7 @@ import Testing
         #expect(Set(twins.map(\.id)).count == 3)
     }
 
-    @Test func aGroupThatWasEmptyGathersWhoComesAtOnce() {
+    @Test func anEmptyGroupGathersMembersThatJoinTogether() {
         let all = members(3)
         let first = all[0].join()
         #expect(first.isOpen)
@@ -105,7 +105,7 @@ import Testing
         #expect(coordinator.assign(all) == [[1], [2], [3]])
     }
 
-    @Test func whoAsksForAnIDIsAwaitedForAMoment() {
+    @Test func aMemberThatRequestsAnIDIsAwaitedBriefly() {
         let all = members(3)
         coordinator.stable([all[0]])
         let asked = all[2].sendJoin()
@@ -118,7 +118,7 @@ import Testing
         #expect([first, second, third].map { $0.value?.generationId } == [2, 2, 2])
     }
 
-    @Test func whoDoesNotUseItsIDIsNotAwaitedLong() {
+    @Test func anUnusedMemberIDIsNotAwaitedLong() {
         let all = members(2)
         coordinator.stable([all[0]])
         TestMember(coordinator, client: "gone").sendJoin()

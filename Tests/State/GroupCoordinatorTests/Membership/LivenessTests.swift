@@ -20,7 +20,7 @@ import Testing
 
     private func causes() -> [RebalanceCause.Kind] { coordinator.group("g")?.history.last?.causes.map(\.kind) ?? [] }
 
-    @Test func aSilentMemberIsRemovedAndTheOthersAreTold() {
+    @Test func aSilentMemberIsRemovedAndTheOthersAreNotified() {
         let all = members(2)
         coordinator.stable(all)
         for _ in 0..<4 {
@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func aCommitIsASignOfLife() {
+    @Test func aCommitRenewsTheSession() {
         let all = members(1)
         coordinator.stable(all)
         for _ in 0..<5 {
@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func whoWaitsForTheOthersDoesNotExpire() {
+    @Test func aMemberThatWaitsForTheOthersDoesNotExpire() {
         let all = members(2, session: 2000, rebalance: 10_000)
         coordinator.stable([all[0]])
         let join = all[1].join()
@@ -75,7 +75,7 @@ import Testing
         #expect(join.value?.errorCode == ErrorCode.none)
     }
 
-    @Test func whoDoesNotRejoinInTimeIsDropped() {
+    @Test func aMemberThatDoesNotRejoinInTimeIsRemoved() {
         let all = members(3, session: 6000, rebalance: 1000)
         coordinator.stable(Array(all[..<2]))
         let join = all[2].join()

@@ -4,9 +4,9 @@ import Testing
 @testable import GroupCoordinator
 
 @Suite struct MembershipLifeTests {
-    @Test func whateverHappensPartitionsAreOwnedOnceAndAllAreAnswered() {
+    @Test func partitionsAlwaysHaveOneOwnerAndEveryRequestGetsAResponse() {
         for seed in GroupSeeds.chosen(1...60) {
-            let life = MembershipLife(seed: seed)
+            let life = RandomMembership(seed: seed)
             life.run(steps: 800)
             guard life.breaches.isEmpty else {
                 Issue.record("\(life.breaches.prefix(5).joined(separator: "\n"))\n\(GroupSeeds.repeatIt(seed, "MembershipLifeTests"))")
@@ -20,7 +20,7 @@ import Testing
     ])
     func aFaultIsFound(_ mutant: Mutant) {
         let caught = (1...UInt64(40)).contains { seed in
-            let life = MembershipLife(seed: seed, mutant: mutant)
+            let life = RandomMembership(seed: seed, mutant: mutant)
             // A fault may leave the images apart, which is not what is asked here.
             life.coordinator.comparesImages = false
             life.run(steps: 800)

@@ -54,7 +54,7 @@ private let (composed, decomposed) = ("caf\u{E9}", "cafe\u{301}")
         #expect(other.beat() == .fencedInstanceId)
     }
 
-    @Test func whatOnlyLooksLikeAProtocolIsNotInCommon() {
+    @Test func protocolNamesMatchOnlyIfTheirBytesMatch() {
         let (one, other) = (TestMember(coordinator), TestMember(coordinator, connection: 2))
         one.protocols = [(composed, [1])]
         other.protocols = [(decomposed, [1])]

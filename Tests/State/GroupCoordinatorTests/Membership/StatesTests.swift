@@ -233,9 +233,9 @@ import Testing
 
     @Test func deletions() {
         func delete(_ scene: Scene) -> String {
-            let answer = Answer<ErrorCode>()
-            scene.coordinator.perform { $0.delete("g", reply: answer.reply, &$1) }
-            return scene.text(answer.value)
+            let response = Answer<ErrorCode>()
+            scene.coordinator.perform { $0.delete("g", reply: response.reply, &$1) }
+            return scene.text(response.value)
         }
         expect(["69 Dead", "0 Dead", "68 \(Self.prep)", "68 \(Self.compl)", "68 \(Self.stable)"], delete, "delete")
     }
@@ -243,9 +243,9 @@ import Testing
     @Test func listings() {
         func list(_ states: [String], _ types: [String]) -> (Scene) -> String {
             { scene in
-                let answer = Answer<[ListGroupsResponse.ListedGroup]>()
-                scene.coordinator.perform { $0.list(states: states, types: types, reply: answer.reply, &$1) }
-                return answer.value?.map { "\($0.groupId) \($0.groupState) \($0.protocolType) \($0.groupType)" }.joined() ?? "open"
+                let response = Answer<[ListGroupsResponse.ListedGroup]>()
+                scene.coordinator.perform { $0.list(states: states, types: types, reply: response.reply, &$1) }
+                return response.value?.map { "\($0.groupId) \($0.groupState) \($0.protocolType) \($0.groupType)" }.joined() ?? "open"
             }
         }
         let lines = ["Empty", Self.prep, Self.compl, Self.stable].map { "g \($0) consumer classic" }

@@ -40,7 +40,7 @@ import Testing
         #expect(b.beat() == ErrorCode.none && b.commitRefusal() == nil)
     }
 
-    @Test func aRestartedLeaderIsToldToAssignNothing() {
+    @Test func aRestartedLeaderSkipsTheAssignment() {
         for version: Int16 in [5, 7, 8, 9] {
             let coordinator = TestCoordinator()
             let a = TestMember(coordinator, instance: "i1")
@@ -118,10 +118,10 @@ import Testing
             (entry.memberId, entry.groupInstanceId) = (id, instance)
             request.members.append(entry)
         }
-        let answer = Answer<LeaveGroupResponse>()
+        let response = Answer<LeaveGroupResponse>()
         let admin = GroupClient(connection: ConnectionID(core: 0, serial: 9), clientID: "admin", host: "/")
-        coordinator.perform { $0.classic.leave(request, version: 3, from: admin, reply: answer.reply, &$1) }
-        #expect(answer.value?.members.map(\.errorCode.rawValue) == [82, 25, 82, 0, 0, 25, 25])
+        coordinator.perform { $0.classic.leave(request, version: 3, from: admin, reply: response.reply, &$1) }
+        #expect(response.value?.members.map(\.errorCode.rawValue) == [82, 25, 82, 0, 0, 25, 25])
         #expect(coordinator.state("g") == "Empty")
     }
 

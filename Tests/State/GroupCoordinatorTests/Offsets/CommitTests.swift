@@ -7,7 +7,7 @@ import Testing
 @testable import GroupCoordinator
 
 struct CommitTests {
-    @Test func whatIsCommittedIsFetchedAsItWas() throws {
+    @Test func committedOffsetsAreFetchedUnchanged() throws {
         for version: Int16 in 0...10 {
             let host = OffsetsHost()
             let codes = try host.commit("g", [("t", 1, 42), ("t", 0, .max), ("u", 7, -2)], version: version) { request in
@@ -36,10 +36,10 @@ struct CommitTests {
                 })
         }
         request.topics.append(.with { $0.name = "without partitions" })
-        var answer: OffsetCommitResponse?
-        try host.perform { $0.offsets.commit(request, version: 10, from: OffsetsHost.client, reply: { answer = try? $0.get() }, &$1) }
-        #expect(answer?.topics.map(\.name) == ["t", "u", "t"])
-        #expect(answer?.topics.allSatisfy { $0.topicId == KafkaUUID(high: 1, low: 2) } == true)
+        var response: OffsetCommitResponse?
+        try host.perform { $0.offsets.commit(request, version: 10, from: OffsetsHost.client, reply: { response = try? $0.get() }, &$1) }
+        #expect(response?.topics.map(\.name) == ["t", "u", "t"])
+        #expect(response?.topics.allSatisfy { $0.topicId == KafkaUUID(high: 1, low: 2) } == true)
     }
 
     @Test func theLastOfTwoCommitsOfAPartitionCounts() throws {

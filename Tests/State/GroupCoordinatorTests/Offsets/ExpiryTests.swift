@@ -106,7 +106,7 @@ struct ExpiryTests {
     }
 
     /// Kafka counts from when the group was emptied, and forgets what an admin sets a week later with the next look.
-    @Test func whatIsCommittedToAnEmptyGroupIsKeptForAWholeWeek() throws {
+    @Test func offsetsCommittedToAnEmptyGroupAreKeptForAWeek() throws {
         var image = GroupsImage.withMember(phase: .empty)
         image.replay(.commit("g", "t", at: WallTime(milliseconds: 1_790_000_005_000)))
         let host = OffsetsHost(image)

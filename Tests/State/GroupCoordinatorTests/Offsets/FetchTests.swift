@@ -6,16 +6,16 @@ import Testing
 @testable import GroupCoordinator
 
 struct FetchTests {
-    @Test func whatIsNotCommittedIsMinusOneWithoutError() throws {
+    @Test func aMissingOffsetIsMinusOneWithoutAnError() throws {
         let host = OffsetsHost()
         try host.commit("g", [("t", 0, 10)])
         for (group, known) in [("g", Int64(10)), ("unknown", -1)] {
-            let answer = try host.fetch(group, [("t", [0, 1, 7]), ("u", [0])])
-            #expect(answer.errorCode == .none)
-            #expect(answer.groupId == group)
-            #expect(answer.topics.map(\.name) == ["t", "u"])
-            #expect(answer.topics.map { $0.partitions.map(\.committedOffset) } == [[known, -1, -1], [-1]])
-            #expect(answer.topics.allSatisfy { $0.partitions.allSatisfy { $0.errorCode == .none && $0.metadata == "" } })
+            let response = try host.fetch(group, [("t", [0, 1, 7]), ("u", [0])])
+            #expect(response.errorCode == .none)
+            #expect(response.groupId == group)
+            #expect(response.topics.map(\.name) == ["t", "u"])
+            #expect(response.topics.map { $0.partitions.map(\.committedOffset) } == [[known, -1, -1], [-1]])
+            #expect(response.topics.allSatisfy { $0.partitions.allSatisfy { $0.errorCode == .none && $0.metadata == "" } })
         }
     }
 
@@ -27,11 +27,11 @@ struct FetchTests {
         #expect(host.log.isEmpty)
     }
 
-    @Test func whatIsAskedTwiceIsAnsweredTwice() throws {
+    @Test func anOffsetRequestedTwiceIsReturnedTwice() throws {
         let host = OffsetsHost()
         try host.commit("g", [("t", 0, 10)])
-        let answer = try host.fetch("g", [("t", [0, 0]), ("t", [0])])
-        #expect(answer.topics.map { $0.partitions.map(\.committedOffset) } == [[10, 10], [10]])
+        let response = try host.fetch("g", [("t", [0, 0]), ("t", [0])])
+        #expect(response.topics.map { $0.partitions.map(\.committedOffset) } == [[10, 10], [10]])
     }
 
     /// An answer of a coordinator that was deposed without knowing it would send consumers back to where auto.offset.reset says.
@@ -85,7 +85,7 @@ struct DeleteOffsetsTests {
         #expect(try OffsetsHost(.withMember(metadata: newer)).deleteOffsets("g", [("u", [0])]) == [.none, .none])
     }
 
-    @Test func whatOtherProtocolsConsumeIsUnknown() throws {
+    @Test func subscriptionsOfOtherProtocolsAreUnknown() throws {
         let host = OffsetsHost(.withMember(type: "connect"))
         #expect(try host.deleteOffsets("g", [("t", [0])]) == [.nonEmptyGroup])
         let empty = OffsetsHost(.withMember(phase: .empty, type: "connect"))
@@ -138,20 +138,20 @@ struct TopicsDeletedTests {
         host.cluster.topics = ["u"]
         try host.advance(.seconds(601))
         // Perhaps it is only this node that does not know them yet: the controller says which are gone, whatever the time of day.
-        guard case .findDeletedTopics(let topics, let askedAt) = try #require(host.immediateEffects.first) else {
+        guard case .findDeletedTopics(let topics, let requestedAt) = try #require(host.immediateEffects.first) else {
             Issue.record("the first effect must look for deleted topics")
             return
         }
         #expect(topics == ["t", "v"])
         #expect(try host.offsets("a") == ["t-0: 1", "u-0: 2", "v-0: 3"])
         try host.commit("b", [("t", 1, 4)])
-        try host.perform { $0.offsets.cleaner.topicsDeleted(["t": askedAt], &$1) }
+        try host.perform { $0.offsets.cleaner.topicsDeleted(["t": requestedAt], &$1) }
         #expect(try host.offsets("a") == ["u-0: 2", "v-0: 3"])
         #expect(try host.offsets("b") == ["t-1: 4", "u-1: 3"])
         #expect(host.differences == 0)
     }
 
-    @Test func whatIsCommittedToANewTopicOfTheNameStays() throws {
+    @Test func offsetsOfARecreatedTopicStay() throws {
         var limits = GroupLimits()
         limits.offsetsRemovedMax = 1
         let host = OffsetsHost(limits: limits)

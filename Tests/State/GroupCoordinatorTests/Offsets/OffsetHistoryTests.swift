@@ -20,9 +20,9 @@ extension OffsetsHost {
     }
 
     func historyResponse(_ group: String = "g") throws -> OffsetFetchResponse.OffsetFetchResponseGroup {
-        var answer: OffsetFetchResponse.OffsetFetchResponseGroup?
-        try perform { $0.offsets.fetchHistory(of: group, reply: { answer = try? $0.get() }, &$1) }
-        return try #require(answer)
+        var response: OffsetFetchResponse.OffsetFetchResponseGroup?
+        try perform { $0.offsets.fetchHistory(of: group, reply: { response = try? $0.get() }, &$1) }
+        return try #require(response)
     }
 
     /// The entries as `kind old>new ...`, or `sample offset ...`.

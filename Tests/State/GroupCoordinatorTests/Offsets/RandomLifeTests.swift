@@ -84,7 +84,7 @@ struct RandomLifeTests {
         return life
     }
 
-    @Test func whatWasAcknowledgedIsFetchedUntilItIsDueOrDeleted() throws {
+    @Test func acknowledgedOffsetsAreFetchedUntilTheyExpireOrAreDeleted() throws {
         for seed in GroupSeeds.chosen(1...5) {
             do {
                 let life = try live(seed)

@@ -44,9 +44,9 @@ import Testing
             group.groupId = "g"
             group.topics = [.with { ($0.name, $0.partitionIndexes) = ("t", [0]) }]
         }
-        let answer = Answer<OffsetFetchResponse.OffsetFetchResponseGroup>()
-        try host.perform { $0.offsets.fetch(request, version: 8, requireStable: requireStable, reply: answer.reply, &$1) }
-        return answer.value?.topics.first?.partitions.first.map { ($0.errorCode, $0.committedOffset) }
+        let response = Answer<OffsetFetchResponse.OffsetFetchResponseGroup>()
+        try host.perform { $0.offsets.fetch(request, version: 8, requireStable: requireStable, reply: response.reply, &$1) }
+        return response.value?.topics.first?.partitions.first.map { ($0.errorCode, $0.committedOffset) }
     }
 
     @Test func offsetsCountFromTheOutcomeOn() throws {
@@ -77,7 +77,7 @@ import Testing
         #expect(try second.value != nil && offset()?.1 == 31)
     }
 
-    @Test func anOutcomeThatIsToldAgainLeavesTheNextTransactionAlone() throws {
+    @Test func aRepeatedMarkerDoesNotAffectTheNextTransaction() throws {
         _ = try commit(20, in: 1)
         try end(1, commits: true)
         _ = try commit(30, in: 2)
@@ -88,7 +88,7 @@ import Testing
         #expect(try commit(40, in: 1) == .producerFenced, "what comes late begins nothing")
     }
 
-    @Test func whoIsNoMemberOfTheGenerationIsFenced() throws {
+    @Test func aClientOutsideTheGenerationIsFenced() throws {
         #expect(try commit(20, in: 1, generation: 3, member: "m") == .illegalGeneration)
         try host.commit("g", [("t", 0, 10)])
         #expect(try commit(20, in: 1, generation: 3, member: "m") == .unknownMemberId)

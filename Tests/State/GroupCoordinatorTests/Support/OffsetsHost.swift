@@ -129,9 +129,9 @@ final class OffsetsHost {
             request.topics[request.topics.count - 1].partitions.append(committed)
         }
         change(&request)
-        var answer: OffsetCommitResponse?
-        try perform { $0.offsets.commit(request, version: version, from: client, reply: { answer = try? $0.get() }, &$1) }
-        return try #require(answer).topics.flatMap { $0.partitions.map(\.errorCode) }
+        var response: OffsetCommitResponse?
+        try perform { $0.offsets.commit(request, version: version, from: client, reply: { response = try? $0.get() }, &$1) }
+        return try #require(response).topics.flatMap { $0.partitions.map(\.errorCode) }
     }
 
     /// - Parameter topics: nil for all that are committed.
@@ -145,9 +145,9 @@ final class OffsetsHost {
                 }
             }
         }
-        var answer: OffsetFetchResponse.OffsetFetchResponseGroup?
-        try perform { $0.offsets.fetch(request, version: 8, requireStable: true, reply: { answer = try? $0.get() }, &$1) }
-        return try #require(answer)
+        var response: OffsetFetchResponse.OffsetFetchResponseGroup?
+        try perform { $0.offsets.fetch(request, version: 8, requireStable: true, reply: { response = try? $0.get() }, &$1) }
+        return try #require(response)
     }
 
     /// All that is committed, as `topic-partition: offset`.
@@ -173,9 +173,9 @@ final class OffsetsHost {
     }
 
     func deleteGroup(_ group: String) throws -> ErrorCode {
-        var answer: ErrorCode?
-        try perform { $0.delete(group, reply: { answer = try? $0.get() }, &$1) }
-        return try #require(answer)
+        var response: ErrorCode?
+        try perform { $0.delete(group, reply: { response = try? $0.get() }, &$1) }
+        return try #require(response)
     }
 
     func topicsDeleted(_ topics: Set<String>) throws {
@@ -201,9 +201,9 @@ final class OffsetsHost {
                 }
             ]
         }
-        var answer: JoinGroupResponse?
-        try perform { $0.classic.join(request, version: version, from: Self.client, reply: { answer = try? $0.get() }, &$1) }
-        return answer
+        var response: JoinGroupResponse?
+        try perform { $0.classic.join(request, version: version, from: Self.client, reply: { response = try? $0.get() }, &$1) }
+        return response
     }
 }
 

@@ -172,16 +172,16 @@ extension TestCoordinator {
                 ($0.name, $0.partitions) = ("t", partitions.map { index in .with { ($0.partitionIndex, $0.committedOffset) = (index, 5) } })
             }
         ]
-        let answer = Answer<OffsetCommitResponse>()
+        let response = Answer<OffsetCommitResponse>()
         let client = GroupClient(connection: ConnectionID(core: 3, serial: 1), clientID: "committer", host: "/127.0.0.1")
-        perform { $0.offsets.commit(request, version: version, from: client, reply: answer.reply, &$1) }
-        return answer.value?.topics.first?.partitions.first?.errorCode
+        perform { $0.offsets.commit(request, version: version, from: client, reply: response.reply, &$1) }
+        return response.value?.topics.first?.partitions.first?.errorCode
     }
 
     func describeConsumerGroup() -> ConsumerGroupDescribeResponse.DescribedGroup {
-        let answer = Answer<ConsumerGroupDescribeResponse.DescribedGroup>()
-        perform { $0.describeConsumerGroup("g", reply: answer.reply, &$1) }
-        return answer.value ?? ConsumerGroupDescribeResponse.DescribedGroup()
+        let response = Answer<ConsumerGroupDescribeResponse.DescribedGroup>()
+        perform { $0.describeConsumerGroup("g", reply: response.reply, &$1) }
+        return response.value ?? ConsumerGroupDescribeResponse.DescribedGroup()
     }
 }
 

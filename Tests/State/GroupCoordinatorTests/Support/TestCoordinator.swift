@@ -109,9 +109,9 @@ final class TestCoordinator {
 
     /// State, and member ids by arrival.
     func describe(_ group: String) -> DescribeGroupsResponse.DescribedGroup {
-        let answer = Answer<DescribeGroupsResponse.DescribedGroup>()
-        perform { $0.describe(group, version: 6, reply: answer.reply, &$1) }
-        return answer.value ?? DescribeGroupsResponse.DescribedGroup()
+        let response = Answer<DescribeGroupsResponse.DescribedGroup>()
+        perform { $0.describe(group, version: 6, reply: response.reply, &$1) }
+        return response.value ?? DescribeGroupsResponse.DescribedGroup()
     }
 
     func state(_ group: String) -> String { describe(group).groupState }

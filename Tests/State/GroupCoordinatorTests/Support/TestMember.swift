@@ -46,17 +46,17 @@ final class TestMember {
             entry.metadata = ByteBuffer(bytes: metadata)
             return entry
         }
-        let answer = Answer<JoinGroupResponse>()
-        coordinator.perform { $0.join(request, version: version, from: client, reply: answer.reply, &$1) }
-        return answer
+        let response = Answer<JoinGroupResponse>()
+        coordinator.perform { $0.join(request, version: version, from: client, reply: response.reply, &$1) }
+        return response
     }
 
     /// As a client does: comes again with the id that it was told to use.
     @discardableResult
     func join() -> Answer<JoinGroupResponse> {
-        let answer = sendJoin()
-        guard answer.value?.errorCode == .memberIdRequired else { return answer }
-        id = answer.value?.memberId ?? ""
+        let response = sendJoin()
+        guard response.value?.errorCode == .memberIdRequired else { return response }
+        id = response.value?.memberId ?? ""
         return sendJoin()
     }
 
@@ -86,9 +86,9 @@ final class TestMember {
             entry.assignment = ByteBuffer(bytes: bytes)
             return entry
         }
-        let answer = Answer<SyncGroupResponse>()
-        coordinator.perform { $0.sync(request, version: version, from: client, reply: answer.reply, &$1) }
-        return answer
+        let response = Answer<SyncGroupResponse>()
+        coordinator.perform { $0.sync(request, version: version, from: client, reply: response.reply, &$1) }
+        return response
     }
 
     func heartbeat(holdFor: Duration? = nil) -> Answer<HeartbeatResponse> {
@@ -97,9 +97,9 @@ final class TestMember {
         request.generationId = generation
         request.memberId = id
         request.groupInstanceId = instance
-        let answer = Answer<HeartbeatResponse>()
-        coordinator.perform { $0.heartbeat(request, from: client, holdFor: holdFor, reply: answer.reply, &$1) }
-        return answer
+        let response = Answer<HeartbeatResponse>()
+        coordinator.perform { $0.heartbeat(request, from: client, holdFor: holdFor, reply: response.reply, &$1) }
+        return response
     }
 
     /// The code of a heartbeat that is answered at once.
@@ -118,9 +118,9 @@ final class TestMember {
             identity.reason = reason
             request.members = [identity]
         }
-        let answer = Answer<LeaveGroupResponse>()
-        coordinator.perform { $0.leave(request, version: version, from: client, reply: answer.reply, &$1) }
-        return version >= 3 ? answer.value?.members.first?.errorCode : answer.value?.errorCode
+        let response = Answer<LeaveGroupResponse>()
+        coordinator.perform { $0.leave(request, version: version, from: client, reply: response.reply, &$1) }
+        return version >= 3 ? response.value?.members.first?.errorCode : response.value?.errorCode
     }
 
     /// What OffsetCommit would be refused with.

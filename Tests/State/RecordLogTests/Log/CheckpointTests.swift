@@ -90,7 +90,7 @@ import Testing
         #expect(try fixture.segmentNames() == [])
     }
 
-    @Test func aRestartedLogBeginsWhereItIsTold() throws {
+    @Test func aRestartedLogBeginsAtTheGivenOffset() throws {
         let fixture = try LogFixture(.small(segmentBytes: 400, tailBytes: 1000))
         try fixture.log.append(TestBatch.row(from: 0, count: 20))
         try fixture.log.checkpoint(applied: 20)

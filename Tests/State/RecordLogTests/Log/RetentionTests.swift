@@ -76,7 +76,7 @@ import Testing
         #expect(fixture.log.segmentCount == 2)
     }
 
-    @Test func whatHasJustComeIsNotOldWhateverItSays() throws {
+    @Test func newRecordsDoNotExpireWhateverTheirTimestamps() throws {
         let (fixture, _) = try log(7)
         func start(_ oldBelow: Int64) -> Int64? {
             fixture.log.retentionCandidate(at: WallTime(milliseconds: .max), .init(time: .zero, bytes: nil, oldBelow: oldBelow))

@@ -74,7 +74,7 @@ import Testing
         #expect(try left() == ["3 second", "5 commit", "7 abort"], "another replica may still have what is behind")
     }
 
-    @Test func whatHasNoOutcomeIsNotCleaned() throws {
+    @Test func anOpenTransactionIsNotCompacted() throws {
         for _ in 0..<4 { try append("value", by: 1) }
         #expect(fixture.log.dirt(youngest: .max, stable: 2) { _ in nil }.end == 2)
         #expect(fixture.log.dirt(youngest: .max) { _ in nil }.end == 3)

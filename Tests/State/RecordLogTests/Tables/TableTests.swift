@@ -19,7 +19,7 @@ import Testing
         #expect(end(9) == [9, 50])
     }
 
-    @Test func whatIsNotKnownIsNotAnswered() {
+    @Test func anUnknownEpochHasNoEndOffset() {
         let table = table()
         #expect(table.end(of: 10, logEnd: 50) == nil)
         #expect(table.end(of: -1, logEnd: 50) == nil)

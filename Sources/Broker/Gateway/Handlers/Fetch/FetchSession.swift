@@ -55,8 +55,8 @@ struct FetchSession: Sendable {
     }
 
     /// Records a response, and returns the partitions that have changed since the previous one.
-    /// - Parameter answers: the response's data by partition. A partition that was not read has no entry.
-    mutating func noteResponse(_ answers: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<
+    /// - Parameter responses: the response's data by partition. A partition that was not read has no entry.
+    mutating func noteResponse(_ responses: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<
         FetchTarget.Key
     > {
         var changed: Set<FetchTarget.Key> = []
@@ -64,22 +64,22 @@ struct FetchSession: Sendable {
         var others: [Partition] = []
         for var partition in partitions {
             let key = partition.target.key
-            guard let answer = answers[key] else {
+            guard let response = responses[key] else {
                 others.append(partition)
                 continue
             }
             if known.contains(key) { partition.wasKnown = true }
-            let hasRecords = (answer.records?.count ?? 0) > 0
+            let hasRecords = (response.records?.count ?? 0) > 0
             let hasNewRecords = hasRecords && mutant != .sessionRecordsKeptBack
-            if hasNewRecords || !answer.errorCode.isNone || answer.highWatermark != partition.highWatermark
-                || answer.logStartOffset != partition.logStart || answer.divergingEpoch.epoch >= 0
-                || answer.preferredReadReplica >= 0
+            if hasNewRecords || !response.errorCode.isNone || response.highWatermark != partition.highWatermark
+                || response.logStartOffset != partition.logStart || response.divergingEpoch.epoch >= 0
+                || response.preferredReadReplica >= 0
             {
                 changed.insert(key)
             }
             // After an error, list the partition in the next response too, so that the client sees it recover.
-            partition.highWatermark = answer.errorCode.isNone ? answer.highWatermark : -1
-            partition.logStart = answer.logStartOffset
+            partition.highWatermark = response.errorCode.isNone ? response.highWatermark : -1
+            partition.logStart = response.logStartOffset
             if hasRecords { withRecords.append(partition) } else { others.append(partition) }
         }
         partitions = others + withRecords

@@ -129,7 +129,7 @@ final class PendingFetch {
             currentLeaderEpoch: epoch >= 0 && !reader.isSingleAddress ? epoch : nil)
         read.mayFollow = reader.mayFollow
         read.committedOnly = partitions.isCommittedOnly
-        read.sparesMemory = request.connection.coreConnections.answersAreFull
+        read.sparesMemory = request.connection.coreConnections.responsesAreFull
         // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
         read.waitsForArchive = message.maxWaitMs <= 0
         return PartitionRead(index: index, group: group, request: read)
@@ -249,7 +249,7 @@ final class PendingFetch {
             copies ? partitions.records(at: $0).isInFile : partitions.records(at: $0).isOutsidePageCache
         }
         guard !indices.isEmpty else { return respond() }
-        partitions.trimCopies(to: request.connection.coreConnections.answersAreFull ? 0 : Self.copiedBytesMax)
+        partitions.trimCopies(to: request.connection.coreConnections.responsesAreFull ? 0 : Self.copiedBytesMax)
         let records = indices.map { partitions.records(at: $0) }
         state = .loading(expiredWait: expiredWait)
         handler.runtime.runOnLane { environment in

@@ -17,8 +17,8 @@ struct ConsumerGroupDescribeHandler: RequestHandler {
     private typealias Group = ConsumerGroupDescribeResponse.DescribedGroup
 
     static func admit(_ message: inout ConsumerGroupDescribeRequest, for access: Access) -> Admission<ConsumerGroupDescribeResponse> {
-        .without(access.withhold(from: &message.groupIds, .describe, on: .group, name: \.self)) { answer, withheld in
-            answer.groups += withheld.map { failure($0, .groupAuthorizationFailed) }
+        .without(access.withhold(from: &message.groupIds, .describe, on: .group, name: \.self)) { response, withheld in
+            response.groups += withheld.map { failure($0, .groupAuthorizationFailed) }
         }
     }
 
@@ -34,7 +34,7 @@ struct ConsumerGroupDescribeHandler: RequestHandler {
                 groups.describeConsumerGroup(name, reply: reply, &decision)
             } done: { result in
                 switch result {
-                case .success(let group): done(authorized(group, tellsOperations: message.includeAuthorizedOperations, for: request))
+                case .success(let group): done(authorized(group, includesOperations: message.includeAuthorizedOperations, for: request))
                 case .failure(let error): done(Self.failure(name, ErrorCode(error, to: request.apiKey)))
                 }
             }
@@ -45,7 +45,7 @@ struct ConsumerGroupDescribeHandler: RequestHandler {
     }
 
     /// As in Kafka, a group is not described at all if it has partitions of a topic that the client may not describe.
-    private func authorized(_ group: Group, tellsOperations: Bool, for request: Request) -> Group {
+    private func authorized(_ group: Group, includesOperations: Bool, for request: Request) -> Group {
         guard group.errorCode.isNone else { return group }
         let access = accessControl.access(of: request)
         if accessControl.isEnabled {
@@ -55,7 +55,7 @@ struct ConsumerGroupDescribeHandler: RequestHandler {
             }
         }
         var group = group
-        if tellsOperations { group.authorizedOperations = access.operations(on: .group, group.groupId) }
+        if includesOperations { group.authorizedOperations = access.operations(on: .group, group.groupId) }
         return group
     }
 

@@ -25,8 +25,8 @@ struct DescribeGroupsHandler: RequestHandler {
     }
 
     static func admit(_ message: inout DescribeGroupsRequest, for access: Access) -> Admission<DescribeGroupsResponse> {
-        .without(access.withhold(from: &message.groups, .describe, on: .group, name: \.self)) { answer, withheld in
-            answer.groups += withheld.map { group in .with { ($0.groupId, $0.errorCode) = (group, .groupAuthorizationFailed) } }
+        .without(access.withhold(from: &message.groups, .describe, on: .group, name: \.self)) { response, withheld in
+            response.groups += withheld.map { group in .with { ($0.groupId, $0.errorCode) = (group, .groupAuthorizationFailed) } }
         }
     }
 
@@ -34,7 +34,7 @@ struct DescribeGroupsHandler: RequestHandler {
         let version = request.version
         let explains = message.explainRebalances
         let checksTopics = explains && accessControl.isEnabled
-        let tellsOperations = message.includeAuthorizedOperations
+        let includesOperations = message.includeAuthorizedOperations
         // As in Kafka, a duplicate group is repeated in the response. Its coordinator is queried only once.
         let asked = Distinct(message.groups.map(Name.init))
         let fanOut = GroupFanOut<Group>(count: asked.elements.count, for: request, bytes: \.wireBytes) { position in
@@ -53,7 +53,7 @@ struct DescribeGroupsHandler: RequestHandler {
                 switch result {
                 case .success(let found):
                     var described = checksTopics ? Self.authorized(found, for: accessControl.access(of: request)) : found.group
-                    if tellsOperations, described.errorCode == .none {
+                    if includesOperations, described.errorCode == .none {
                         described.authorizedOperations = accessControl.access(of: request).operations(on: .group, group)
                     }
                     done(described)
@@ -93,10 +93,10 @@ struct DescribeGroupsHandler: RequestHandler {
     private static func repeated(_ groups: [Group], as asked: Distinct<Name>, _ context: RequestContext) -> [Group] {
         guard asked.places.count > groups.count else { return groups }
         let bytes = groups.map(\.wireBytes)
-        var told = 0
+        var reported = 0
         return asked.places.map { place in
-            if place == told {
-                told += 1
+            if place == reported {
+                reported += 1
                 return groups[place]
             }
             return context.take(answerBytes: bytes[place]) ? groups[place] : refusal(groups[place].groupId)

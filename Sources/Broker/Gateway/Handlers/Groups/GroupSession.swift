@@ -16,7 +16,7 @@ final class GroupSession {
 
     /// A heartbeat whose response the coordinator is delaying. Any other request on the connection releases it first.
     struct Held {
-        var slot: AnswerSlot
+        var slot: ResponseSlot
         var member: Member
     }
 

@@ -24,8 +24,8 @@ struct OffsetCommitHandler: RequestHandler {
         }
         let (isByID, names) = (access.request.version >= 10, access.metadata.topicNames)
         let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
-        return .without(withheld) { answer, withheld in
-            answer.topics += failure(.with { $0.topics = withheld }, .topicAuthorizationFailed).topics
+        return .without(withheld) { response, withheld in
+            response.topics += failure(.with { $0.topics = withheld }, .topicAuthorizationFailed).topics
         }
     }
 
@@ -89,7 +89,7 @@ struct OffsetCommitHandler: RequestHandler {
                     .with {
                         $0.name = topic.name
                         $0.topicId = topic.topicId
-                        $0.partitions = unknown.map { answer($0.partitionIndex, code) }
+                        $0.partitions = unknown.map { makeResponse($0.partitionIndex, code) }
                     })
                 topic.partitions.removeAll { $0.partitionIndex < 0 || Int($0.partitionIndex) >= count }
             }
@@ -102,7 +102,7 @@ struct OffsetCommitHandler: RequestHandler {
         return refused
     }
 
-    private static func answer(_ partition: Int32, _ code: ErrorCode) -> OffsetCommitResponse.OffsetCommitResponsePartition {
+    private static func makeResponse(_ partition: Int32, _ code: ErrorCode) -> OffsetCommitResponse.OffsetCommitResponsePartition {
         .with {
             $0.partitionIndex = partition
             $0.errorCode = code
@@ -115,7 +115,7 @@ struct OffsetCommitHandler: RequestHandler {
                 .with {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
-                    $0.partitions = topic.partitions.map { answer($0.partitionIndex, code) }
+                    $0.partitions = topic.partitions.map { makeResponse($0.partitionIndex, code) }
                 }
             }
         }

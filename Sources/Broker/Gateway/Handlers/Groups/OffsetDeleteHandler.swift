@@ -16,9 +16,9 @@ struct OffsetDeleteHandler: RequestHandler {
         guard access.allows(.delete, on: .group, message.groupId) else {
             return .refused(.with { $0.errorCode = .groupAuthorizationFailed })
         }
-        return .without(access.withhold(from: &message.topics, .read, on: .topic, name: \.name)) { answer, withheld in
-            guard answer.errorCode.isNone else { return }
-            answer.topics += withheld.map { topic in
+        return .without(access.withhold(from: &message.topics, .read, on: .topic, name: \.name)) { response, withheld in
+            guard response.errorCode.isNone else { return }
+            response.topics += withheld.map { topic in
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitions.map { partition in

@@ -23,7 +23,7 @@ struct OffsetFetchHandler: RequestHandler {
     let coordinatorClient: CoordinatorClient
 
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
-    private typealias AskedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
+    private typealias RequestedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
 
     static func admit(_ message: inout OffsetFetchRequest, for access: Access) -> Admission<OffsetFetchResponse> {
         // Each group has its own topic list, which may be null, so `handle` authorizes them.
@@ -64,16 +64,16 @@ struct OffsetFetchHandler: RequestHandler {
             coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
                 groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
             } done: { result in
-                var answer: Group
+                var response: Group
                 switch result {
-                case .success(let group): answer = group
-                case .failure(let error): answer = Self.failure(named, Self.code(for: error, of: named.groupId, request), version)
+                case .success(let group): response = group
+                case .failure(let error): response = Self.failure(named, Self.code(for: error, of: named.groupId, request), version)
                 }
-                if named.topics == nil { answer.topics.removeAll { !access.shows(.topic, $0.name) } }
+                if named.topics == nil { response.topics.removeAll { !access.shows(.topic, $0.name) } }
                 // Omit deleted topics, which have no id to report.
-                if version >= 10 { answer.topics = answer.topics.compactMap { Self.identified($0, metadata) } }
-                if answer.errorCode.isNone { answer.topics += refused }
-                done(answer)
+                if version >= 10 { response.topics = response.topics.compactMap { Self.identified($0, metadata) } }
+                if response.errorCode.isNone { response.topics += refused }
+                done(response)
             }
         } done: { groups in
             request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))
@@ -94,26 +94,26 @@ struct OffsetFetchHandler: RequestHandler {
     }
 
     /// The history omits the topics that the client may not describe. An entry that loses a topic is marked as incomplete.
-    private func fetchHistory(of group: AskedGroup, _ request: Request, done: @escaping (Group) -> Void) {
+    private func fetchHistory(of group: RequestedGroup, _ request: Request, done: @escaping (Group) -> Void) {
         let name = group.groupId
         coordinatorClient.onGroup(name, for: request) { groups, reply, decision in
             groups.offsets.fetchHistory(of: name, reply: reply, &decision)
         } done: { result in
             switch result {
             case .failure(let error): done(Self.failure(group, ErrorCode(error, to: request.apiKey), request.version))
-            case .success(var answer):
+            case .success(var response):
                 let access = accessControl.access(of: request)
-                for index in answer.history.indices {
-                    let count = answer.history[index].topics.count
-                    answer.history[index].topics.removeAll { !access.shows(.topic, $0.name) }
-                    if answer.history[index].topics.count < count { answer.history[index].isIncomplete = true }
+                for index in response.history.indices {
+                    let count = response.history[index].topics.count
+                    response.history[index].topics.removeAll { !access.shows(.topic, $0.name) }
+                    if response.history[index].topics.count < count { response.history[index].isIncomplete = true }
                 }
-                done(answer)
+                done(response)
             }
         }
     }
 
-    private static func single(_ message: OffsetFetchRequest) -> AskedGroup {
+    private static func single(_ message: OffsetFetchRequest) -> RequestedGroup {
         .with {
             $0.groupId = message.groupId
             $0.topics = message.topics?.map { topic in
@@ -127,7 +127,7 @@ struct OffsetFetchHandler: RequestHandler {
 
     /// Resolves topic ids to names, and removes the topics with unknown ids.
     /// - Returns: the errors for the removed topics.
-    private static func name(_ group: inout AskedGroup, _ metadata: MetadataImage) -> [OffsetFetchResponse.OffsetFetchResponseTopics] {
+    private static func name(_ group: inout RequestedGroup, _ metadata: MetadataImage) -> [OffsetFetchResponse.OffsetFetchResponseTopics] {
         guard let topics = group.topics else { return [] }
         var unknown: [OffsetFetchResponse.OffsetFetchResponseTopics] = []
         var known: [OffsetFetchRequest.OffsetFetchRequestTopics] = []
@@ -165,7 +165,7 @@ struct OffsetFetchHandler: RequestHandler {
     }
 
     /// v0 and v1 have no group-level error, so each partition gets one.
-    private static func failure(_ group: AskedGroup, _ code: ErrorCode, _ version: Int16) -> Group {
+    private static func failure(_ group: RequestedGroup, _ code: ErrorCode, _ version: Int16) -> Group {
         .with {
             $0.groupId = group.groupId
             $0.errorCode = code

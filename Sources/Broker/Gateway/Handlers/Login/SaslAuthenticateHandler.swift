@@ -37,10 +37,10 @@ struct SaslAuthenticateHandler: RequestHandler {
             switch result {
             case nil: refuse(.illegalSaslState, "no SASL mechanism was chosen")
             case .failure(let refusal): refuse(.saslAuthenticationFailed, "\(refusal)")
-            case .success(let answer):
+            case .success(let response):
                 request.respond(
                     SaslAuthenticateResponse.with {
-                        $0.authBytes = ByteBuffer(bytes: answer)
+                        $0.authBytes = ByteBuffer(bytes: response)
                         if case .loggedIn = connection.authentication.login?.phase {
                             $0.sessionLifetimeMs = connection.authentication.login?.sessionMax?.milliseconds ?? 0
                         }

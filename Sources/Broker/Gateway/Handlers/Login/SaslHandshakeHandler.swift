@@ -17,7 +17,7 @@ struct SaslHandshakeHandler: RequestHandler {
 
     func handle(_ message: SaslHandshakeRequest, _ request: Request) {
         let connection = request.connection
-        func answer(_ code: ErrorCode, _ mechanisms: [LoginMechanism] = []) {
+        func respond(_ code: ErrorCode, _ mechanisms: [LoginMechanism] = []) {
             request.respond(
                 SaslHandshakeResponse.with {
                     $0.errorCode = code
@@ -26,16 +26,16 @@ struct SaslHandshakeHandler: RequestHandler {
         }
         let mechanisms = connection.authentication.login?.rules.mechanisms ?? []
         switch connection.authentication.login?.choose(message.mechanism, isBare: request.version == 0) {
-        case .taken: answer(.none, mechanisms)
+        case .taken: respond(.none, mechanisms)
         case .unknown:
-            answer(.unsupportedSaslMechanism, mechanisms)
+            respond(.unsupportedSaslMechanism, mechanisms)
             let offered = mechanisms.map(\.name).joined(separator: ", ")
             connection.close(authenticator.noteFailedLogin(of: connection, "the client requested a SASL mechanism other than \(offered)"))
         case .outOfTurn(ends: true):
-            answer(.illegalSaslState)
+            respond(.illegalSaslState)
             connection.close(
                 authenticator.noteFailedLogin(of: connection, "the client started a second SASL handshake during authentication"))
-        case .outOfTurn, nil: answer(.illegalSaslState)
+        case .outOfTurn, nil: respond(.illegalSaslState)
         }
     }
 }

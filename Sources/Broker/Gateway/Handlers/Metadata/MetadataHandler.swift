@@ -50,7 +50,7 @@ struct MetadataHandler: RequestHandler {
             withheld += asked.filter { $0.topicId.isZero && refused.contains($0.name ?? "") }
             asked.removeAll { $0.topicId.isZero && refused.contains($0.name ?? "") }
         }
-        if !withheld.isEmpty { request.context.additions.append(AdditionToAnswer { Self.add(withheld, to: &$0) }) }
+        if !withheld.isEmpty { request.context.additions.append(TypedResponseAddition { Self.add(withheld, to: &$0) }) }
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
             // Another request may have just created these topics, or an election may be in progress.

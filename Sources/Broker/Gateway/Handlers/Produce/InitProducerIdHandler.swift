@@ -35,7 +35,7 @@ struct InitProducerIdHandler: RequestHandler {
         if let name = message.transactionalId { return initialize(name, message, request) }
         producerIDs.next { result in
             switch result {
-            case .success(let id): Self.answer(request, ProducerIdentity(id: id, epoch: 0))
+            case .success(let id): Self.respond(request, ProducerIdentity(id: id, epoch: 0))
             case .failure(let error):
                 Self.fail(request, error)
             }
@@ -52,14 +52,14 @@ struct InitProducerIdHandler: RequestHandler {
                 name, timeoutMilliseconds: message.transactionTimeoutMs, as: expected, by: user, reply: reply, &decision)
         } done: { result in
             switch result {
-            case .success(.success(let producer)): Self.answer(request, producer)
+            case .success(.success(let producer)): Self.respond(request, producer)
             case .success(.failure(let code)): Self.fail(request, code.known(to: request))
             case .failure(let error): Self.fail(request, ErrorCode(error, to: request.apiKey))
             }
         }
     }
 
-    private static func answer(_ request: Request, _ producer: ProducerIdentity) {
+    private static func respond(_ request: Request, _ producer: ProducerIdentity) {
         request.respond(InitProducerIdResponse.with { ($0.producerId, $0.producerEpoch) = (producer.id, producer.epoch) })
     }
 

@@ -96,7 +96,7 @@ final class PendingProduce {
             let message =
                 "The request's batches decompress to more than \(request.connection.coreConnections.limits.requestDecompressedBytesMax) bytes: send fewer at a time"
             for target in targets[validatedCount...] {
-                settle(target.place.0, target.place.1, ErrorCode.messageTooLarge)
+                failPartition(target.place.0, target.place.1, ErrorCode.messageTooLarge)
                 response.responses[target.place.0].partitionResponses[target.place.1].errorMessage = message
             }
             awaitOutcomes()
@@ -123,23 +123,23 @@ final class PendingProduce {
         let metadata = handler.cluster.metadata
         let record = request.version >= 13 ? metadata.topic(id: topic.topicId) : metadata.topics[topic.name]
         if let name = request.version >= 13 ? record?.name : topic.name, !access.allows(.write, on: .topic, name) {
-            for partition in topic.partitionData.indices { settle(topicIndex, partition, .topicAuthorizationFailed) }
+            for partition in topic.partitionData.indices { failPartition(topicIndex, partition, .topicAuthorizationFailed) }
             return
         }
         guard !TopicName.isInternal(topic.name) else {
-            for partition in topic.partitionData.indices { settle(topicIndex, partition, .invalidTopic) }
+            for partition in topic.partitionData.indices { failPartition(topicIndex, partition, .invalidTopic) }
             return
         }
         guard let record else {
             let code: ErrorCode = request.version >= 13 ? .unknownTopicId : .unknownTopicOrPartition
-            for partition in topic.partitionData.indices { settle(topicIndex, partition, code) }
+            for partition in topic.partitionData.indices { failPartition(topicIndex, partition, code) }
             return
         }
         let policy = handler.cluster.policy(of: record)
         let now = handler.runtime.environment.clock.wallTime.milliseconds
         for (partitionIndex, data) in topic.partitionData.enumerated() {
             guard data.index >= 0, Int(data.index) < record.partitions.count else {
-                settle(topicIndex, partitionIndex, .unknownTopicOrPartition)
+                failPartition(topicIndex, partitionIndex, .unknownTopicOrPartition)
                 continue
             }
             let target = Target(
@@ -160,7 +160,7 @@ final class PendingProduce {
         switch validated {
         case .success(let accepted): batch = accepted
         case .failure(let error):
-            settle(place.0, place.1, error)
+            failPartition(place.0, place.1, error)
             if error.isOfRecords { addLogStart(of: group, at: place) }
             return
         }
@@ -175,7 +175,7 @@ final class PendingProduce {
             return handler.appendQueues.on(handler.localNode.owner(of: group)) { owner, done in
                 owner.append(append, to: group, from: client, done: done)
             } done: { [self] outcome in
-                settle(place, group, outcome, appendTime: appendTime)
+                recordOutcome(place, group, outcome, appendTime: appendTime)
             }
         }
         let adds = request.version >= 12
@@ -183,11 +183,11 @@ final class PendingProduce {
             owner.append(append, of: transactionalID, to: group, adds: adds, from: client, done: done)
         } done: { [self] (outcome: TransactionalAppends.Outcome) in
             switch outcome {
-            case .success(let appended): settle(place, group, .success(appended), appendTime: appendTime)
-            case .failure(.storage(let error)): settle(place, group, .failure(error), appendTime: appendTime)
+            case .success(let appended): recordOutcome(place, group, .success(appended), appendTime: appendTime)
+            case .failure(.storage(let error)): recordOutcome(place, group, .failure(error), appendTime: appendTime)
             case .failure(.transaction(let error)):
                 let code = ErrorCode(transaction: error, toProduce: request.version)
-                settle(place.0, place.1, code)
+                failPartition(place.0, place.1, code)
                 if code == .invalidTxnState {
                     response.responses[place.0].partitionResponses[place.1].errorMessage = "Partition was not added to the transaction"
                 }
@@ -204,14 +204,15 @@ final class PendingProduce {
 
     // MARK: - Outcomes
 
-    private func settle(_ place: (Int, Int), _ group: RaftGroupID, _ outcome: Result<AppendOutcome, StorageError>, appendTime: Int64) {
+    private func recordOutcome(_ place: (Int, Int), _ group: RaftGroupID, _ outcome: Result<AppendOutcome, StorageError>, appendTime: Int64)
+    {
         switch outcome {
         case .success(let appended):
             response.responses[place.0].partitionResponses[place.1].baseOffset = appended.baseOffset
             response.responses[place.0].partitionResponses[place.1].logStartOffset = appended.logStart
             response.responses[place.0].partitionResponses[place.1].logAppendTimeMs = appended.originalTimestamp ?? appendTime
         case .failure(let error):
-            settle(place.0, place.1, ErrorCode(error, to: request.apiKey))
+            failPartition(place.0, place.1, ErrorCode(error, to: request.apiKey))
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
             case .outcomeUnknown: request.context.isInDoubt = true
@@ -236,12 +237,12 @@ final class PendingProduce {
         }
     }
 
-    private func settle(_ topic: Int, _ partition: Int, _ code: ErrorCode) {
+    private func failPartition(_ topic: Int, _ partition: Int, _ code: ErrorCode) {
         response.responses[topic].partitionResponses[partition].errorCode = code.known(to: request)
     }
 
-    private func settle(_ topic: Int, _ partition: Int, _ error: RecordsError) {
-        settle(topic, partition, ErrorCode(error))
+    private func failPartition(_ topic: Int, _ partition: Int, _ error: RecordsError) {
+        failPartition(topic, partition, ErrorCode(error))
         response.responses[topic].partitionResponses[partition].errorMessage = error.message
         response.responses[topic].partitionResponses[partition].recordErrors = error.faults.map { fault in
             .with {
@@ -276,7 +277,7 @@ final class PendingProduce {
         for topic in response.responses.indices {
             for partition in response.responses[topic].partitionResponses.indices {
                 let known = response.responses[topic].partitionResponses[partition]
-                if known.baseOffset == -1, known.errorCode == .none { settle(topic, partition, .requestTimedOut) }
+                if known.baseOffset == -1, known.errorCode == .none { failPartition(topic, partition, .requestTimedOut) }
             }
         }
         finish()

@@ -16,7 +16,7 @@ package final class ProducerIDBlock {
     private let mutant: Mutant?
     private var ids: Range<Int64> = 0..<0
     private var waiting: [(Result<Int64, ErrorCode>) -> Void] = []
-    private var isAsking = false
+    private var isRequesting = false
 
     init(controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
         (self.controllerClient, self.clock, self.node, self.mutant) = (controllerClient, clock, node, mutant)
@@ -35,8 +35,8 @@ package final class ProducerIDBlock {
     }
 
     private func requestBlock() {
-        guard !isAsking else { return }
-        isAsking = true
+        guard !isRequesting else { return }
+        isRequesting = true
         let (node, mutant) = (node, mutant)
         let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
         controllerClient.perform { image in
@@ -46,7 +46,7 @@ package final class ProducerIDBlock {
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
         } done: { [weak self] result in
             guard let self else { return }
-            self.isAsking = false
+            self.isRequesting = false
             switch result {
             case .success(let first): self.ids = first..<first + Self.size
             case .failure(let error):

@@ -19,8 +19,8 @@ struct DeleteRecordsHandler: RequestHandler {
     }
 
     static func admit(_ message: inout DeleteRecordsRequest, for access: Access) -> Admission<DeleteRecordsResponse> {
-        .without(access.withhold(from: &message.topics, .delete, on: .topic, name: \.name)) { answer, withheld in
-            answer.topics += withheld.map { topic in
+        .without(access.withhold(from: &message.topics, .delete, on: .topic, name: \.name)) { response, withheld in
+            response.topics += withheld.map { topic in
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitions.map { partition in

@@ -32,7 +32,7 @@ struct DescribeProducersHandler: RequestHandler {
         partitions.fanOut(asked.elements, for: request, partition: { ($0.topic.text, $0.index) }) { engine, group, _, done in
             engine.producers(in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<[ProducerSummary]>]) in
-            let answers = zip(asked.elements, outcomes).map { Self.answer($0.index, $1) }
+            let responses = zip(asked.elements, outcomes).map { Self.answer($0.index, $1) }
             var next = asked.places.makeIterator()
             var response = DescribeProducersResponse()
             response.topics = message.topics.map { topic in
@@ -40,7 +40,7 @@ struct DescribeProducersHandler: RequestHandler {
                     $0.name = topic.name
                     $0.partitions = topic.partitionIndexes.map { index in
                         guard let place = next.next() else { violated("every requested partition must have a lookup result") }
-                        let answer = answers[place]
+                        let answer = responses[place]
                         return request.context.take(answerBytes: 16 + Self.wireBytes * answer.activeProducers.count)
                             ? answer : Self.refusal(index)
                     }

@@ -19,8 +19,8 @@ struct OffsetForLeaderEpochHandler: RequestHandler {
     }
 
     static func admit(_ message: inout OffsetForLeaderEpochRequest, for access: Access) -> Admission<OffsetForLeaderEpochResponse> {
-        .without(access.withhold(from: &message.topics, .describe, on: .topic, name: \.topic)) { answer, withheld in
-            answer.topics += withheld.map { topic in
+        .without(access.withhold(from: &message.topics, .describe, on: .topic, name: \.topic)) { response, withheld in
+            response.topics += withheld.map { topic in
                 .with {
                     $0.topic = topic.topic
                     $0.partitions = topic.partitions.map { partition in

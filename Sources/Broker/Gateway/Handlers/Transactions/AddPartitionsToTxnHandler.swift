@@ -15,7 +15,7 @@ struct AddPartitionsToTxnHandler: RequestHandler {
     let accessControl: AccessControl
     let transactionJoiner: TransactionJoiner
 
-    private typealias Asked = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction
+    private typealias Requested = AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction
     typealias Topic = AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
     typealias TopicResult = AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
 
@@ -51,7 +51,7 @@ struct AddPartitionsToTxnHandler: RequestHandler {
         }
     }
 
-    private static func single(_ message: AddPartitionsToTxnRequest) -> Asked {
+    private static func single(_ message: AddPartitionsToTxnRequest) -> Requested {
         .with {
             $0.transactionalId = message.v3AndBelowTransactionalId
             $0.producerId = message.v3AndBelowProducerId
@@ -61,7 +61,7 @@ struct AddPartitionsToTxnHandler: RequestHandler {
     }
 
     /// Adds all of the partitions, or none.
-    private func add(_ transaction: Asked, _ request: Request, _ done: @escaping ([TopicResult]) -> Void) {
+    private func add(_ transaction: Requested, _ request: Request, _ done: @escaping ([TopicResult]) -> Void) {
         let metadata = cluster.metadata
         let access = accessControl.access(of: request)
         var refused: [NamedPartition: ErrorCode] = [:]

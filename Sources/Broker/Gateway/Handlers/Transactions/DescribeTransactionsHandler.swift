@@ -17,8 +17,8 @@ struct DescribeTransactionsHandler: RequestHandler {
     private typealias State = DescribeTransactionsResponse.TransactionState
 
     static func admit(_ message: inout DescribeTransactionsRequest, for access: Access) -> Admission<DescribeTransactionsResponse> {
-        .without(access.withhold(from: &message.transactionalIds, .describe, on: .transactionalID, name: \.self)) { answer, withheld in
-            answer.transactionStates += withheld.map { failure($0, .transactionalIdAuthorizationFailed) }
+        .without(access.withhold(from: &message.transactionalIds, .describe, on: .transactionalID, name: \.self)) { response, withheld in
+            response.transactionStates += withheld.map { failure($0, .transactionalIdAuthorizationFailed) }
         }
     }
 

@@ -32,8 +32,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
         guard access.allowsCommit(for: message.groupId, in: message.generationId) else { return refusal(.groupAuthorizationFailed) }
         let (isByID, names) = (access.request.version >= 6, access.metadata.topicNames)
         let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
-        return .without(withheld) { answer, withheld in
-            answer.topics += topics(withheld) { _, _ in .topicAuthorizationFailed }
+        return .without(withheld) { response, withheld in
+            response.topics += topics(withheld) { _, _ in .topicAuthorizationFailed }
         }
     }
 

@@ -17,11 +17,11 @@ struct AclsCommand: ParsableCommand {
               martlet acls explain alice read --topic orders
               martlet acls refused
             """,
-        subcommands: [ListRules.self, AddRules.self, RemoveRules.self, ExplainAccess.self, RefusedAccess.self], aliases: ["acl"])
+        subcommands: [ListAcls.self, AddAcls.self, RemoveAcls.self, ExplainAccess.self, RefusedAccess.self], aliases: ["acl"])
 }
 
 /// An ACL in JSON output.
-struct RuleLine: Encodable {
+struct AclLine: Encodable {
     var permission: String
     var operation: String
     var resourceType: String
@@ -36,18 +36,18 @@ struct RuleLine: Encodable {
         (principal, host) = (rule.principal.text, rule.host.text)
     }
 
-    static func show(_ rules: [AccessRule], as output: OutputFormat) throws {
+    static func show(_ acls: [AccessRule], as output: OutputFormat) throws {
         switch output {
-        case .json: try Console.json(rules.map(RuleLine.init))
+        case .json: try Console.json(acls.map(AclLine.init))
         case .table:
             Console.table(
                 ["RESOURCE", "PRINCIPAL", "HOST", "PERMISSION", "OPERATION"],
-                rules.map { ["\($0.resource)", $0.principal.text, $0.host.text, "\($0.permission)", "\($0.operation)"] })
+                acls.map { ["\($0.resource)", $0.principal.text, $0.host.text, "\($0.permission)", "\($0.operation)"] })
         }
     }
 }
 
-struct ListRules: AsyncParsableCommand {
+struct ListAcls: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List ACLs.",
         discussion: """
@@ -73,19 +73,19 @@ struct ListRules: AsyncParsableCommand {
             (filter.type, filter.name, filter.names) = (pattern.type, pattern.name, pattern.isPrefix ? .prefixed : .match)
             return filter
         }
-        let rules = try await cluster.withClient { client in
+        let acls = try await cluster.withClient { client in
             var found: Set<AccessRule> = []
             for var filter in filters.isEmpty ? [RuleFilter()] : filters {
-                filter.principal = principal.map { Name(RuleAdmin.principal($0)) }
+                filter.principal = principal.map { Name(AclAdmin.principal($0)) }
                 found.formUnion(try await client.rules(filter))
             }
             return found.sorted()
         }
-        try RuleLine.show(rules, as: output)
+        try AclLine.show(acls, as: output)
     }
 }
 
-struct AddRules: AsyncParsableCommand {
+struct AddAcls: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add ACLs that allow or deny operations.",
         discussion: """
@@ -100,7 +100,7 @@ struct AddRules: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @OptionGroup var options: RuleOptions
+    @OptionGroup var options: AclOptions
 
     func run() async throws {
         let rules = try options.rules()
@@ -109,7 +109,7 @@ struct AddRules: AsyncParsableCommand {
     }
 }
 
-struct RemoveRules: AsyncParsableCommand {
+struct RemoveAcls: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove ACLs. Give the same options as when you added them.",
         discussion: """
@@ -119,11 +119,11 @@ struct RemoveRules: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @OptionGroup var options: RuleOptions
+    @OptionGroup var options: AclOptions
 
     func run() async throws {
-        let rules = try options.rules()
-        let removed = try await cluster.withClient { client in try await RuleAdmin.remove(rules, client) }
+        let acls = try options.rules()
+        let removed = try await cluster.withClient { client in try await AclAdmin.remove(acls, client) }
         guard !removed.isEmpty else { throw ValidationError("there is no such ACL: see martlet acls list") }
         for rule in removed { Console.line("removed: \(rule)") }
     }

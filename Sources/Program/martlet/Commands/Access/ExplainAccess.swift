@@ -45,11 +45,11 @@ struct ExplainAccess: AsyncParsableCommand {
 
     func run() async throws {
         guard let operation = AccessOperation(name: operation) else { return }
-        let who = Name(RuleAdmin.principal(principal))
-        let (rules, settings) = try await cluster.withClient { client in (try await client.rules(), try await client.authorizerSettings()) }
+        let who = Name(AclAdmin.principal(principal))
+        let (acls, settings) = try await cluster.withClient { client in (try await client.rules(), try await client.authorizerSettings()) }
         let lines = resources.patterns.map { resource in
             let explanation = AccessRule.explanation(
-                for: who, at: host, operation, on: resource.type, resource.name.text, by: rules, settings)
+                for: who, at: host, operation, on: resource.type, resource.name.text, by: acls, settings)
             return Line(resource: "\(resource)", isAllowed: explanation.isAllowed, why: Self.text(explanation, who))
         }
         switch output {

@@ -49,7 +49,7 @@ struct QuotaOptions: ParsableArguments {
     var entity: QuotaEntity {
         func part(_ name: String?, _ isDefault: Bool) -> QuotaEntity.Part? { name.map { .init($0) } ?? (isDefault ? .default : nil) }
         return QuotaEntity(
-            user: part(principal.map(RuleAdmin.user), principalDefaults), clientID: part(clientId, clientDefaults),
+            user: part(principal.map(AclAdmin.user), principalDefaults), clientID: part(clientId, clientDefaults),
             address: part(ip, ipDefaults)
         )
     }

@@ -158,7 +158,7 @@ struct DescribeGroups: AsyncParsableCommand {
                 let start = row.unavailable == true ? "unavailable" : row.logEnd == nil ? "gone" : number(row.logStart)
                 var cells = [row.topic, "\(row.partition)", number(row.committed), start]
                 cells += [number(row.logEnd), LagText.records(row.lag, isEstimate: row.lagIsEstimate) + lost]
-                if age { cells.append(row.ageMs.map(RebalanceStory.span) ?? "-") }
+                if age { cells.append(row.ageMs.map(RebalanceSummary.span) ?? "-") }
                 cells += [text(row.client ?? ""), row.member ?? "-"]
                 if !age { cells.append(LagText.age(row.ageMs)) }
                 return cells

@@ -31,7 +31,7 @@ struct ExplainGroup: AsyncParsableCommand {
         var members: Int
         var coordinator: Int32
         /// The oldest first.
-        var rebalances: [RebalanceStory]
+        var rebalances: [RebalanceSummary]
         var advice: [String]
         /// For each member that has yet to revoke partitions, those partitions by topic; nil in a classic group.
         var revoking: [String: PartitionsByTopic]?
@@ -47,7 +47,7 @@ struct ExplainGroup: AsyncParsableCommand {
         try await cluster.withClient { client in
             guard let group = try await client.describeGroups([name], explaining: true).first else { return }
             try GroupMessages.requireExists(group)
-            guard let all = RebalanceStory.stories(of: group) else {
+            guard let all = RebalanceSummary.stories(of: group) else {
                 throw KafkaClientError.invalid(
                     "node \(group.coordinator), the coordinator of group \(name), does not report why its groups rebalance: only Martlet does"
                 )
@@ -57,7 +57,7 @@ struct ExplainGroup: AsyncParsableCommand {
             let unmatched = UnmatchedSubscription.all(of: group)
             let explanation = Explanation(
                 group: group.id, state: group.state, type: group.type, generation: group.generation, members: group.members.count,
-                coordinator: group.coordinator, rebalances: stories, advice: RebalanceStory.advice(for: all),
+                coordinator: group.coordinator, rebalances: stories, advice: RebalanceSummary.advice(for: all),
                 revoking: group.type == "consumer" ? Dictionary(revoking) { first, _ in first } : nil,
                 unmatched: unmatched.isEmpty ? nil : unmatched)
             switch output {

@@ -32,8 +32,8 @@ struct DescribeTransactions: AsyncParsableCommand {
 
     private func show(_ line: TransactionLine) {
         var head = "\(line.id)  state \(line.state)  producer \(line.producer) epoch \(line.producerEpoch ?? -1)"
-        head += "  coordinator \(line.coordinator)  timeout \(RebalanceStory.span(Int64(line.timeoutMs ?? 0)))"
-        if let open = line.openForMs { head += "  open for \(RebalanceStory.span(open))" }
+        head += "  coordinator \(line.coordinator)  timeout \(RebalanceSummary.span(Int64(line.timeoutMs ?? 0)))"
+        if let open = line.openForMs { head += "  open for \(RebalanceSummary.span(open))" }
         Console.line(head)
         if let partitions = line.partitions, !partitions.isEmpty { Console.line("  \(partitions.joined(separator: " "))") }
     }

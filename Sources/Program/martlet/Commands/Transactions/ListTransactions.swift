@@ -42,7 +42,7 @@ struct ListTransactions: AsyncParsableCommand {
                     lines.map { line in
                         [line.id, line.state, "\(line.producer)", "\(line.coordinator)"]
                             + (open
-                                ? [line.openForMs.map(RebalanceStory.span) ?? "-", line.partitions?.joined(separator: " ") ?? "-"] : [])
+                                ? [line.openForMs.map(RebalanceSummary.span) ?? "-", line.partitions?.joined(separator: " ") ?? "-"] : [])
                     })
             }
         }

@@ -46,7 +46,7 @@ final class ConsumerProcess: SimulatedClient {
     /// No request is sent before this time. A process that is not running starts then.
     private var quietUntil: Int64 = 0
     private var nextRequest: Int64 = 0
-    private var isAsking = false
+    private var isRequesting = false
     private var isRetired = false
 
     private static let stepMax: Int64 = 50_000_000
@@ -82,7 +82,7 @@ final class ConsumerProcess: SimulatedClient {
             if random.chance(0.001) { return pause(for: .random(in: 1...5_000_000_000, using: &random), world) }
         }
         member.step(link, world)
-        guard let link, link.peer != nil, member.isWorking, !isAsking, world.queue.now >= nextRequest else { return }
+        guard let link, link.peer != nil, member.isWorking, !isRequesting, world.queue.now >= nextRequest else { return }
         nextRequest = world.queue.now + Int64.random(in: 1...900_000_000, using: &random)
         work(member, link, world)
     }
@@ -115,7 +115,7 @@ final class ConsumerProcess: SimulatedClient {
         let isClassic = mix.wantsClassic(at: world.queue.now) ?? random.chance(0.5)
         let started: any SimulatedGroupProtocol =
             isClassic ? SimulatedClassicConsumer(self, view) : SimulatedHeartbeatConsumer(self, view)
-        (member, history.views[index], isAsking) = (started, view, false)
+        (member, history.views[index], isRequesting) = (started, view, false)
         return started
     }
 
@@ -150,7 +150,7 @@ final class ConsumerProcess: SimulatedClient {
         switch Int.random(in: 0..<(finishing ? 4 : 10), using: &random) {
         case 0, 1: describe(for: view, link, world)
         case 2, 3:
-            isAsking = true
+            isRequesting = true
             let fetch = OffsetFetch(history: history.offsets, member: member.isClassic ? nil : (view.memberID, view.epoch))
             fetch.ask(link, using: &random, world) { [unowned self] code in finishRequest(of: view, code) }
         case 4, 5: if let claim = member.staleClaim { commit(claim.partition, epoch: claim.epoch, isStale: true, member, link, world) }
@@ -162,7 +162,7 @@ final class ConsumerProcess: SimulatedClient {
 
     private func finishRequest(of view: ConsumerView, _ code: ErrorCode) {
         guard member?.view === view else { return }
-        isAsking = false
+        isRequesting = false
         if code.isOfCoordinator { links.forgetCoordinator() }
     }
 
@@ -172,7 +172,7 @@ final class ConsumerProcess: SimulatedClient {
     ) {
         let (offsets, view) = (history.offsets, member.view)
         guard let place = offsets.places.firstIndex(where: { $0.consumed == partition }) else { return }
-        isAsking = true
+        isRequesting = true
         let commit = offsets.beginCommit([place], generation: epoch, member: view.memberID, at: world.queue.now)
         var request = offsets.request(commit)
         request.groupInstanceId = instance
@@ -198,7 +198,7 @@ final class ConsumerProcess: SimulatedClient {
     }
 
     private func describe(for view: ConsumerView, _ link: ClientLink, _ world: SimulatedWorld) {
-        isAsking = true
+        isRequesting = true
         let sentAt = world.queue.now
         let request = ConsumerGroupDescribeRequest.with { $0.groupIds = [history.name] }
         link.ask(request, 0...1, world) { [unowned self] (response, _) throws(SimulationFailure) in

@@ -24,7 +24,7 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
     private let layout: ConsumerProtocolLayout
     private let isCooperative: Bool
     private var state = State.joining
-    private var isAsking = false
+    private var isRequesting = false
     private var nextBeat: Int64 = 0
     private var joinSentAt: Int64 = 0
     /// Whether the last JoinGroup response named no leader, as in a consumer group; nil before the first.
@@ -56,7 +56,7 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
             if !isCooperative { view.assigned = [] }
             (view.owned, state) = (view.assigned, .joining)
         }
-        guard let link, !isAsking else { return }
+        guard let link, !isRequesting else { return }
         switch state {
         case .joining: join(link, world)
         case .syncing(let assignments): sync(assignments, link, world)
@@ -77,10 +77,10 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         code: @escaping (Message.Response) -> ErrorCode,
         done: @escaping (SimulatedClassicConsumer, Message.Response, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
-        isAsking = true
+        isRequesting = true
         link.ask(request, versions, world) { [weak self] (response, world) throws(SimulationFailure) in
             guard let self, process.member === self else { return }
-            isAsking = false
+            isRequesting = false
             let result = response.map { "\(code($0))" } ?? "no response"
             world.trace.note("\(world.queue.now) client \(view.client): \(Message.apiKey) in generation \(view.epoch): \(result)")
             if let response, !code(response).isOfCoordinator { return try done(self, response, world) }

@@ -143,9 +143,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
 
     /// Decides whether the network loses a response.
     private func isLost(_ response: ConsumerGroupHeartbeatResponse) -> Bool {
-        let hasNews = response.assignment.map { $0.partitions != view.assigned } ?? false
-        guard !process.finishing, process.random.chance(hasNews ? 0.15 : 0.01) else { return false }
-        hasLostAssignment = hasLostAssignment || hasNews
+        let hasNewAssignment = response.assignment.map { $0.partitions != view.assigned } ?? false
+        guard !process.finishing, process.random.chance(hasNewAssignment ? 0.15 : 0.01) else { return false }
+        hasLostAssignment = hasLostAssignment || hasNewAssignment
         return true
     }
 

@@ -148,7 +148,7 @@ final class KeyedTransactor: SimulatedClient {
             switch reply.outcome {
             case .leader: break
             case .transaction(.failure): coordinator?.forgetLeader()
-            case .transaction(.success(let answer)): try take(answer, world)
+            case .transaction(.success(let response)): try take(response, world)
             case .append(.success): written(world)
             case .append(.failure(let error)): try rejected(error)
             default: violated("a keyed transactor sends no other request")
@@ -181,8 +181,8 @@ final class KeyedTransactor: SimulatedClient {
         }
     }
 
-    private func take(_ answer: TransactionCall.Answer, _ world: SimulatedWorld) throws(SimulationFailure) {
-        switch (step, answer) {
+    private func take(_ response: TransactionCall.Answer, _ world: SimulatedWorld) throws(SimulationFailure) {
+        switch (step, response) {
         case (_, .refused(.concurrentTransactions)), (_, .refused(.coordinatorLoadInProgress)): break
         case (.initialize, .producer(let next)), (.end(commits: false), .producer(let next)):
             try adopt(next, world)
@@ -210,7 +210,7 @@ final class KeyedTransactor: SimulatedClient {
                 freezesNext = true
                 notBefore += 200_000_000
             }
-        default: throw SimulationFailure(.safety, "\(name), a correct producer, is told \(answer) at the step \(step)")
+        default: throw SimulationFailure(.safety, "\(name), a correct producer, is told \(response) at the step \(step)")
         }
     }
 

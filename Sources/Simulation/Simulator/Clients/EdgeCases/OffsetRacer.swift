@@ -34,7 +34,7 @@ final class OffsetRacer: SimulatedClient {
     private var candidates: [Int64] = []
     /// A write was repeated, and its first attempt may have arrived after a later write. Or a transaction timed out.
     private var isOrderUnknown = false
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     init(index: Int, topic: String, nodes: Int, random: SeededRandom) {
@@ -60,7 +60,7 @@ final class OffsetRacer: SimulatedClient {
         guard let step = steps.first else { return }
         world.wake(index, after: Int64.random(in: 1...30_000_000, using: &random))
         for links in allLinks { links.step(world, mayHangUp: false) }
-        guard !isAsking else { return }
+        guard !isRequesting else { return }
         switch step {
         case .initialize(let id): initialize(id, world)
         case .write(let id, let offset): write(offset, by: id, world)
@@ -91,23 +91,23 @@ final class OffsetRacer: SimulatedClient {
         done: @escaping (Message.Response, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         guard let link = links.toCoordinator(world) else { return }
-        isAsking = true
-        link.ask(request, version...version, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            let told: ErrorCode = answer.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
-            if let answer, told.isNone {
+        isRequesting = true
+        link.ask(request, version...version, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            let reported: ErrorCode = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
+            if let response, reported.isNone {
                 steps.removeFirst()
-                return try done(answer, world)
+                return try done(response, world)
             }
             if case .write = steps.first { isOrderUnknown = true }
-            switch told {
+            switch reported {
             case .concurrentTransactions, .unstableOffsetCommit, .unknownTopicOrPartition: break
-            case _ where told.isOfCoordinator: links.forgetCoordinator()
+            case _ where reported.isOfCoordinator: links.forgetCoordinator()
             // A clock that was set has made the transaction time out, or a late InitProducerId has fenced it.
             case .producerFenced, .invalidProducerEpoch, .invalidTxnState, .transactionAbortable, .invalidProducerIdMapping:
                 (steps, isOrderUnknown) = ([.initialize(0), .initialize(1), .fetch], true)
                 candidates.append(current)
-            default: throw SimulationFailure(.safety, "client \(index) is told \(told) when it asks for \(Message.apiKey)")
+            default: throw SimulationFailure(.safety, "client \(index) is told \(reported) when it asks for \(Message.apiKey)")
             }
         }
         link.flush(world)
@@ -119,8 +119,8 @@ final class OffsetRacer: SimulatedClient {
         }
         ask(request, 5, of: coordinators[id], world) {
             $0.errorCode
-        } done: { [unowned self] (answer, _) in
-            producers[id] = ProducerIdentity(id: answer.producerId, epoch: answer.producerEpoch)
+        } done: { [unowned self] (response, _) in
+            producers[id] = ProducerIdentity(id: response.producerId, epoch: response.producerEpoch)
         }
     }
 
@@ -143,8 +143,8 @@ final class OffsetRacer: SimulatedClient {
         }
         ask(request, 5, of: coordinators[id], world) {
             $0.errorCode
-        } done: { [unowned self] (answer, _) in
-            producers[id] = ProducerIdentity(id: answer.producerId, epoch: answer.producerEpoch)
+        } done: { [unowned self] (response, _) in
+            producers[id] = ProducerIdentity(id: response.producerId, epoch: response.producerEpoch)
         }
     }
 
@@ -155,8 +155,8 @@ final class OffsetRacer: SimulatedClient {
         }
         ask(request, 7, of: group, world) {
             $0.errorCode.isNone ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode
-        } done: { [unowned self] (answer, world) throws(SimulationFailure) in
-            let found = answer.topics.first?.partitions.first?.committedOffset ?? -1
+        } done: { [unowned self] (response, world) throws(SimulationFailure) in
+            let found = response.topics.first?.partitions.first?.committedOffset ?? -1
             guard found == expected || (isOrderUnknown && candidates.contains(found)) else {
                 throw SimulationFailure(.safety, "consumer group \(group.group) has offset \(found), but \(expected) was written last")
             }

@@ -32,7 +32,7 @@ final class ReturningReplica: SimulatedClient {
     private var stage = Stage.writing
     /// When the stage ends at the latest.
     private var due: Int64?
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
     private(set) var isIdle = false
 
@@ -59,10 +59,10 @@ final class ReturningReplica: SimulatedClient {
 
         let isWantedOff = [.movingOff, .compacting, .awaitingRemoval].contains(stage)
         let wanted = world.nodes.filter { !isWantedOff || $0.index != victim }.map(\.configuration.id)
-        isIdle = stage == .returning && replicas == Set(wanted) && !isMoving && !isAsking
-        guard replicas != Set(wanted) || isAsking else { return }
+        isIdle = stage == .returning && replicas == Set(wanted) && !isMoving && !isRequesting
+        guard replicas != Set(wanted) || isRequesting else { return }
         cluster.step(world, mayHangUp: false)
-        if !isAsking { reassign(to: wanted, world) }
+        if !isRequesting { reassign(to: wanted, world) }
     }
 
     private func advance(isOff: Bool, _ world: SimulatedWorld) {
@@ -104,8 +104,8 @@ final class ReturningReplica: SimulatedClient {
         guard let link = cluster.link(to: Int.random(in: world.nodes.indices, using: &random), world) else { return }
         var request = AlterPartitionReassignmentsRequest()
         request.topics = [.with { ($0.name, $0.partitions) = (topic.name, [.with { $0.replicas = replicas.map(\.rawValue) }]) }]
-        isAsking = true
-        link.ask(request, 1...1, world) { [unowned self] (_, _) throws(SimulationFailure) in isAsking = false }
+        isRequesting = true
+        link.ask(request, 1...1, world) { [unowned self] (_, _) throws(SimulationFailure) in isRequesting = false }
         link.flush(world)
     }
 }

@@ -24,7 +24,7 @@ final class TopicRecreator: SimulatedClient {
     private var round: Int64 = 0
     /// Nil before the first topic.
     private var topicID: KafkaUUID?
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     init(index: Int, nodes: Int, random: SeededRandom) {
@@ -33,17 +33,17 @@ final class TopicRecreator: SimulatedClient {
         links = GroupLinks(client: index, group: "recreators", nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { links.answers }
 
     func finish() { finishing = true }
     func link(_ connection: UInt64) -> ClientLink? { links.link(connection) }
 
     func step(_ world: SimulatedWorld) {
-        guard isAsking || (!finishing && round <= Self.roundsMax) else { return }
+        guard isRequesting || (!finishing && round <= Self.roundsMax) else { return }
         world.wake(index, after: Int64.random(in: 1...300_000_000, using: &random))
         links.step(world, mayHangUp: false)
-        guard !isAsking, !finishing else { return }
+        guard !isRequesting, !finishing else { return }
         switch next {
         case .replace: replace(world)
         case .commit: commit(world)
@@ -77,7 +77,7 @@ final class TopicRecreator: SimulatedClient {
         var request = OffsetCommitRequest()
         request.groupId = links.group
         request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [.with { $0.committedOffset = round }]) }]
-        isAsking = true
+        isRequesting = true
         link.ask(request, 10...10, world) { [unowned self] (response, _) throws(SimulationFailure) in
             if try succeeded(response?.topics.first?.partitions.first?.errorCode) { next = .fetch(expected: round) }
         }
@@ -88,7 +88,7 @@ final class TopicRecreator: SimulatedClient {
         guard let topicID, let link = links.toCoordinator(world) else { return }
         var group = OffsetFetchRequest.OffsetFetchRequestGroup()
         (group.groupId, group.topics) = (links.group, [.with { ($0.topicId, $0.partitionIndexes) = (topicID, [0]) }])
-        isAsking = true
+        isRequesting = true
         link.ask(OffsetFetchRequest.with { $0.groups = [group] }, 10...10, world) {
             [unowned self] (response, world) throws(SimulationFailure) in
             let partition = response?.groups.first?.topics.first?.partitions.first
@@ -104,7 +104,7 @@ final class TopicRecreator: SimulatedClient {
 
     /// - Parameter code: nil without a response.
     private func succeeded(_ code: ErrorCode?) throws(SimulationFailure) -> Bool {
-        isAsking = false
+        isRequesting = false
         let code = code ?? .requestTimedOut
         if code.isNone { return true }
         guard code.isOfCoordinator || code == .unknownTopicId else { throw SimulationFailure(.safety, "client \(index) gets \(code)") }

@@ -44,19 +44,19 @@ enum TransactionCall: Sendable {
     /// Performs the call on the node that leads the shard.
     func perform(on shard: CoordinatorShard<Transactions>, _ done: @escaping (Result<Answer, CoordinatorError>) -> Void) {
         shard.perform(onFullDisk: true, reply: done) { transactions, decision in
-            func answered(_ result: Result<ProducerAnswer, CoordinatorError>) {
+            func answered(_ result: Result<ProducerResult, CoordinatorError>) {
                 done(
-                    result.map { answer in
-                        switch answer {
+                    result.map { response in
+                        switch response {
                         case .success(let producer): .producer(producer)
                         case .failure(let code): .refused(code)
                         }
                     })
             }
-            func found(_ result: Result<TransactionAnswer, CoordinatorError>) {
+            func found(_ result: Result<OpenTransactionResult, CoordinatorError>) {
                 done(
-                    result.map { answer in
-                        switch answer {
+                    result.map { response in
+                        switch response {
                         case .success(let open): .open(open)
                         case .failure(let code): .refused(code)
                         }

@@ -38,11 +38,11 @@ final class CommittedReader: SimulatedClient {
     }
 
     func received(_ reply: SimulatedResponse, _ world: SimulatedWorld) {
-        guard let askedAt = link.take(reply) else { return }
+        guard let requestedAt = link.take(reply) else { return }
         switch reply.outcome {
         case .leader: break
         case .read(.success(let outcome)):
-            let mayBeBehind = world.readOnlyHistory.mayAnswer(group, askedAt: askedAt)
+            let mayBeBehind = world.readOnlyHistory.mayRespond(group, requestedAt: requestedAt)
             world.check { () throws(SimulationFailure) in try take(outcome, mayBeBehind: mayBeBehind, world) }
         case .read(.failure(let error)):
             switch error {

@@ -24,7 +24,7 @@ final class Consumer: SimulatedClient {
         /// The partition's acknowledged bounds when the request was sent. The response must not be older.
         var acknowledgedEnd: Int64
         var logStart: Int64
-        var askedAt: Int64
+        var requestedAt: Int64
     }
 
     /// - Parameter deletes: whether the consumer also sends DeleteRecords.
@@ -75,7 +75,7 @@ final class Consumer: SimulatedClient {
         let model = world.model(group)
         waiting = Waiting(
             number: number, deadline: world.queue.now + patience, operation: operation, acknowledgedEnd: model.acknowledgedEnd,
-            logStart: model.trimmed, askedAt: world.queue.now)
+            logStart: model.trimmed, requestedAt: world.queue.now)
         world.send(ClientRequest(client: index, number: number, group: group, operation: operation), to: target)
         world.wake(index, after: patience)
     }
@@ -100,7 +100,7 @@ final class Consumer: SimulatedClient {
     private func read(
         _ result: Result<ReadOutcome, StorageError>, _ asked: Waiting, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
-        let mayBeBehind = world.readOnlyHistory.mayAnswer(group, askedAt: asked.askedAt)
+        let mayBeBehind = world.readOnlyHistory.mayRespond(group, requestedAt: asked.requestedAt)
         switch result {
         case .failure(.offsetOutOfRange(let start, let end)):
             if end < highWatermark, !mayBeBehind {
@@ -134,7 +134,7 @@ final class Consumer: SimulatedClient {
             }
             highWatermark = max(highWatermark, outcome.offset)
         case (.success(let outcome), _):
-            if outcome.offset < asked.logStart, !world.readOnlyHistory.mayAnswer(group, askedAt: asked.askedAt) {
+            if outcome.offset < asked.logStart, !world.readOnlyHistory.mayRespond(group, requestedAt: asked.requestedAt) {
                 throw SimulationFailure(
                     .safety,
                     "group \(group): the log starts at \(outcome.offset), but its deletion up to \(asked.logStart) was acknowledged")

@@ -57,7 +57,7 @@ final class TransactionalProducer: SimulatedClient {
             guard asked.deadline <= now else { return world.wake(index, after: asked.deadline - now) }
             self.asked = nil
             leaders[asked.group]?.node = nil
-            askAnew()
+            restartLookup()
         }
         guard !isDone else { return }
         guard let shard = world.transactionShard(of: name) else { return world.wake(index, after: 100_000_000) }
@@ -88,7 +88,7 @@ final class TransactionalProducer: SimulatedClient {
     }
 
     /// Looks the transaction up again before retrying a write. A real node also checks with the coordinator for each request.
-    private func askAnew() { if case .write = step { step = .find } }
+    private func restartLookup() { if case .write = step { step = .find } }
 
     private func begin() {
         guard !finishing, number < transactionsMax else { return isDone = true }
@@ -121,7 +121,7 @@ final class TransactionalProducer: SimulatedClient {
         case .leader(let known):
             if let known { leaders[asked.group, default: LeaderGuess()].learn(node: known.node, epoch: known.term.leaderEpoch) }
         case .transaction(.failure): leaders[asked.group]?.node = nil
-        case .transaction(.success(let answer)): take(answer, world)
+        case .transaction(.success(let response)): take(response, world)
         case .append(.success):
             let written = batches.removeFirst()
             sequences[written.group] = PartitionModel.sequence(sequences[written.group] ?? 0, after: Int32(written.records.count))
@@ -130,7 +130,7 @@ final class TransactionalProducer: SimulatedClient {
             switch error {
             case .notLeader, .outcomeUnknown, .noMajority:
                 leaders[asked.group]?.node = nil
-                askAnew()
+                restartLookup()
             case .overloaded, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
             // The transaction timed out, and the coordinator aborted it.
             case .staleProducerEpoch, .invalidTransactionState: giveUp(world)
@@ -142,8 +142,8 @@ final class TransactionalProducer: SimulatedClient {
         world.wake(index, after: Int64.random(in: 1...20_000_000, using: &random))
     }
 
-    private func take(_ answer: TransactionCall.Answer, _ world: SimulatedWorld) {
-        switch (step, answer) {
+    private func take(_ response: TransactionCall.Answer, _ world: SimulatedWorld) {
+        switch (step, response) {
         // Retry until the previous transaction's markers are written, or until producer ids are available.
         case (_, .refused(.concurrentTransactions)), (_, .refused(.coordinatorLoadInProgress)): break
         case (.initialize, .producer(let producer)):
@@ -160,7 +160,7 @@ final class TransactionalProducer: SimulatedClient {
             adopt(producer)
             begin()
         case (_, .refused(.producerFenced)), (_, .refused(.invalidTxnState)): giveUp(world)
-        default: world.fail(SimulationFailure(.safety, "client \(index) is told \(answer) at \(step) of transaction \(number)"))
+        default: world.fail(SimulationFailure(.safety, "client \(index) is told \(response) at \(step) of transaction \(number)"))
         }
     }
 

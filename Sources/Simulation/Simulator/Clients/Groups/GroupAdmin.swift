@@ -21,7 +21,7 @@ final class GroupAdmin: SimulatedClient {
     private var names = 1
     private var nextOffset: Int64 = 0
     private var operationsLeft: Int
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
     private var hasExpired = false
     private var expiryTries = 0
@@ -46,7 +46,7 @@ final class GroupAdmin: SimulatedClient {
         links = GroupLinks(client: index, group: "admin-\(index)-1", nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking && hasExpired }
+    var isIdle: Bool { !isRequesting && hasExpired }
     var answers: Int { links.answers }
 
     func finish() { finishing = true }
@@ -55,7 +55,7 @@ final class GroupAdmin: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...100_000_000, using: &random)) }
         links.step(world, mayHangUp: !finishing)
-        guard !isAsking, let link = links.toCoordinator(world) else { return }
+        guard !isRequesting, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
         if finishing { return expire(link, world) }
         guard operationsLeft > 0 else { return }
@@ -80,16 +80,16 @@ final class GroupAdmin: SimulatedClient {
         code: @escaping (Message.Response) -> ErrorCode?,
         _ settle: @escaping (Message.Response, ErrorCode, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
-        isAsking = true
-        link.ask(request, versions, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            let told = answer.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
-            guard let answer, !told.isOfCoordinator, told != .unknownTopicOrPartition else {
+        isRequesting = true
+        link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            let reported = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
+            guard let response, !reported.isOfCoordinator, reported != .unknownTopicOrPartition else {
                 links.forgetCoordinator()
                 if changes { abandon() }
                 return
             }
-            try settle(answer, told, world)
+            try settle(response, reported, world)
         }
     }
 
@@ -154,9 +154,9 @@ final class GroupAdmin: SimulatedClient {
         ask(ListGroupsRequest(), 0...5, link, world, changes: false) {
             $0.errorCode
         } _: {
-            [unowned self] (answer, code, _) throws(SimulationFailure) in
+            [unowned self] (response, code, _) throws(SimulationFailure) in
             guard code == .none else { throw failure("listing is answered \(code)") }
-            if known == .missing, answer.groups.contains(where: { $0.groupId == links.group }) { throw failure("it is listed") }
+            if known == .missing, response.groups.contains(where: { $0.groupId == links.group }) { throw failure("it is listed") }
         }
     }
 
@@ -164,8 +164,8 @@ final class GroupAdmin: SimulatedClient {
         let request = DescribeGroupsRequest.with { $0.groups = [links.group] }
         ask(request, 0...5, link, world, changes: false) {
             $0.groups.first?.errorCode
-        } _: { [unowned self] (answer, code, _) throws(SimulationFailure) in
-            let state = answer.groups.first?.groupState ?? ""
+        } _: { [unowned self] (response, code, _) throws(SimulationFailure) in
+            let state = response.groups.first?.groupState ?? ""
             switch (code, known, state) {
             case (.none, .missing, "Dead"), (.none, .committed, "Empty"), (.none, .bare, "Dead"), (.none, .bare, "Empty"): break
             default: throw failure("it is described as \(state), \(code)")
@@ -177,11 +177,11 @@ final class GroupAdmin: SimulatedClient {
         var request = OffsetFetchRequest()
         request.groupId = links.group
         request.topics = [.with { ($0.name, $0.partitionIndexes) = (place.topic, [place.partition]) }]
-        ask(request, 1...7, link, world, changes: false) { answer in
-            guard answer.errorCode == .none else { return answer.errorCode }
-            return answer.topics.first?.partitions.first?.errorCode
-        } _: { [unowned self] (answer, code, world) throws(SimulationFailure) in
-            let offset = answer.topics.first?.partitions.first?.committedOffset
+        ask(request, 1...7, link, world, changes: false) { response in
+            guard response.errorCode == .none else { return response.errorCode }
+            return response.topics.first?.partitions.first?.errorCode
+        } _: { [unowned self] (response, code, world) throws(SimulationFailure) in
+            let offset = response.topics.first?.partitions.first?.committedOffset
             guard code == .none, let offset else { throw failure("a fetch is answered \(code)") }
             if finishing, expiryTries > 0, offset == -1 {
                 hasExpired = true

@@ -15,8 +15,8 @@ final class GroupLinks {
     private let nodes: Int
     private var random: SeededRandom
     private var coordinator: Int?
-    private var isAsking = false
-    private var askedAt: Int64 = -1_000_000_000
+    private var isRequesting = false
+    private var requestedAt: Int64 = -1_000_000_000
     /// Incremented when `group` changes, so that a response for the previous group is ignored.
     private var groupNumber = 0
     var group: String {
@@ -59,7 +59,7 @@ final class GroupLinks {
         if let coordinator {
             if let link = cluster.link(to: coordinator, world) { return link }
             // The node may be down for a while, and another may have become the coordinator.
-            if world.queue.now >= askedAt + 10 * Self.askPause { find(world) }
+            if world.queue.now >= requestedAt + 10 * Self.askPause { find(world) }
             return nil
         }
         find(world)
@@ -73,11 +73,11 @@ final class GroupLinks {
     }
 
     private func find(_ world: SimulatedWorld) {
-        guard !isAsking, world.queue.now >= askedAt + Self.askPause,
+        guard !isRequesting, world.queue.now >= requestedAt + Self.askPause,
             let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world)
         else { return }
-        isAsking = true
-        askedAt = world.queue.now
+        isRequesting = true
+        requestedAt = world.queue.now
         let (group, number) = (group, groupNumber)
         let isBatch = random.chance(0.5)
         let request = FindCoordinatorRequest.with {
@@ -85,11 +85,11 @@ final class GroupLinks {
             if isBatch { $0.coordinatorKeys = [group] } else { $0.key = group }
         }
         // Version 0 supports only groups.
-        link.ask(request, isBatch ? 4...6 : Int16(kind.rawValue)...3, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            guard let answer, number == groupNumber else { return }
-            let code = isBatch ? answer.coordinators.first?.errorCode : answer.errorCode
-            let node = isBatch ? answer.coordinators.first?.nodeId : answer.nodeId
+        link.ask(request, isBatch ? 4...6 : Int16(kind.rawValue)...3, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            guard let response, number == groupNumber else { return }
+            let code = isBatch ? response.coordinators.first?.errorCode : response.errorCode
+            let node = isBatch ? response.coordinators.first?.nodeId : response.nodeId
             switch (code, node) {
             case (.some(.none), let node?) where (0..<nodes).contains(NodeID(node).linkIndex): coordinator = NodeID(node).linkIndex
             case (.coordinatorNotAvailable, _): coordinator = nil

@@ -12,7 +12,7 @@ final class OffsetCommitter: SimulatedClient {
     private let history: GroupHistory
     private var operationsLeft: Int
     private let pause: Int64
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     /// The probability of looking up the coordinator again without having received an error.
@@ -27,7 +27,7 @@ final class OffsetCommitter: SimulatedClient {
         links = GroupLinks(client: index, group: history.name, nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { links.answers }
 
     func finish() { finishing = true }
@@ -36,10 +36,10 @@ final class OffsetCommitter: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...pause, using: &random)) }
         links.step(world, mayHangUp: !finishing)
-        if !isAsking, random.chance(Self.forgettingChance) { links.forgetCoordinator() }
-        guard !finishing, !isAsking, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
+        if !isRequesting, random.chance(Self.forgettingChance) { links.forgetCoordinator() }
+        guard !finishing, !isRequesting, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         operationsLeft -= 1
-        isAsking = true
+        isRequesting = true
         if random.chance(0.5) {
             commit(link, world)
         } else {
@@ -52,9 +52,9 @@ final class OffsetCommitter: SimulatedClient {
         let all = Array(history.places.indices)
         let chosen = random.chance(0.3) ? all : Array(all.shuffled(using: &random).prefix(1))
         let commit = history.beginCommit(chosen, generation: -1, member: "", at: world.queue.now)
-        link.ask(history.request(commit), 0...9, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            guard let answer else { return settle(.requestTimedOut) }
-            let codes = answer.topics.flatMap(\.partitions).map(\.errorCode)
+        link.ask(history.request(commit), 0...9, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            guard let response else { return settle(.requestTimedOut) }
+            let codes = response.topics.flatMap(\.partitions).map(\.errorCode)
             guard codes.count == chosen.count, let code = codes.first else {
                 throw history.failure("\(chosen.count) offsets were committed, \(codes.count) are answered")
             }
@@ -66,7 +66,7 @@ final class OffsetCommitter: SimulatedClient {
     }
 
     private func settle(_ code: ErrorCode) {
-        isAsking = false
+        isRequesting = false
         if code.isOfCoordinator { links.forgetCoordinator() }
     }
 }

@@ -36,19 +36,19 @@ struct OffsetFetch {
         let invoked = world.queue.now
         let versions: ClosedRange<Int16> = member != nil ? 9...9 : isBatch ? 8...9 : asksAll ? 2...7 : 1...7
         let rejections: [ErrorCode] = [.unknownTopicOrPartition] + (member == nil ? [] : [.unknownMemberId, .staleMemberEpoch])
-        link.ask(request, versions, world) { [history] (answer, world) throws(SimulationFailure) in
-            guard let answer else { return try done(.requestTimedOut) }
+        link.ask(request, versions, world) { [history] (response, world) throws(SimulationFailure) in
+            guard let response else { return try done(.requestTimedOut) }
             var offsets: [String: [Int32: Int64]] = [:]
-            var code = isBatch ? answer.groups.first?.errorCode ?? .unknownServerError : answer.errorCode
+            var code = isBatch ? response.groups.first?.errorCode ?? .unknownServerError : response.errorCode
             if isBatch {
-                for topic in answer.groups.first?.topics ?? [] {
+                for topic in response.groups.first?.topics ?? [] {
                     for partition in topic.partitions {
                         offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset
                         if partition.errorCode != .none { code = partition.errorCode }
                     }
                 }
             } else {
-                for topic in answer.topics {
+                for topic in response.topics {
                     for partition in topic.partitions {
                         offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset
                         // Version 1 has no top-level error code.

@@ -28,7 +28,7 @@ final class OffsetHistorian: SimulatedClient {
     private var isAnchored = false
     private var names = 1
     private var operationsLeft: Int
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     private var offset: Int64 { events.last?.new ?? -1 }
@@ -49,7 +49,7 @@ final class OffsetHistorian: SimulatedClient {
         )
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { links.answers }
 
     func finish() { finishing = true }
@@ -58,7 +58,7 @@ final class OffsetHistorian: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...150_000_000, using: &random)) }
         links.step(world, mayHangUp: !finishing)
-        guard !isAsking, !finishing, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
+        guard !isRequesting, !finishing, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
         operationsLeft -= 1
         if events.isEmpty { return reset(link, world) }
@@ -86,10 +86,10 @@ final class OffsetHistorian: SimulatedClient {
         _ request: Message, _ versions: ClosedRange<Int16>, causing event: Event, _ link: ClientLink, _ world: SimulatedWorld,
         code: @escaping (Message.Response) -> ErrorCode?
     ) {
-        isAsking = true
-        link.ask(request, versions, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            let code = answer.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
+        isRequesting = true
+        link.ask(request, versions, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            let code = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
             if code == .none { return events.append(event) }
             guard code.isOfCoordinator || code == .unknownTopicOrPartition else { throw failure("\(Message.apiKey) gets \(code)") }
             links.forgetCoordinator()
@@ -128,11 +128,11 @@ final class OffsetHistorian: SimulatedClient {
     private func read(_ link: ClientLink, _ world: SimulatedWorld) {
         var group = OffsetFetchRequest.OffsetFetchRequestGroup()
         (group.groupId, group.includeHistory) = (links.group, true)
-        isAsking = true
+        isRequesting = true
         link.ask(OffsetFetchRequest.with { $0.groups = [group] }, 8...10, world) {
-            [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            guard let group = answer?.groups.first, !group.errorCode.isOfCoordinator else { return links.forgetCoordinator() }
+            [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            guard let group = response?.groups.first, !group.errorCode.isOfCoordinator else { return links.forgetCoordinator() }
             guard group.errorCode == .none else { throw failure("reading it gets \(group.errorCode)") }
             guard isAnchored || group.history.contains(where: { $0.kind > 0 }) else { return abandon() }
             isAnchored = true

@@ -26,7 +26,7 @@ final class OffsetKeeper: SimulatedClient {
     private var committed: (offset: Int64, at: Int64)?
     /// A fetch did not return the offset. That is a failure only if the next heartbeat shows that this client is still a member.
     private var isMissed = false
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     private static let commitPause: Int64 = 2_500_000_000
@@ -39,7 +39,7 @@ final class OffsetKeeper: SimulatedClient {
         links = GroupLinks(client: index, group: "kept-\(index)-1", nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { links.answers }
 
     func finish() { finishing = true }
@@ -48,7 +48,7 @@ final class OffsetKeeper: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...100_000_000, using: &random)) }
         links.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
+        guard !finishing, !isRequesting, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
         operationsLeft -= 1
         switch state {
@@ -68,12 +68,12 @@ final class OffsetKeeper: SimulatedClient {
         code: @escaping (Message.Response) -> ErrorCode?,
         _ settle: @escaping (Message.Response, ErrorCode, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
-        isAsking = true
-        link.ask(request, versions, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            let told = answer.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
-            guard let answer, !told.isOfCoordinator else { return links.forgetCoordinator() }
-            try settle(answer, told, world)
+        isRequesting = true
+        link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            let reported = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
+            guard let response, !reported.isOfCoordinator else { return links.forgetCoordinator() }
+            try settle(response, reported, world)
         }
     }
 
@@ -92,10 +92,10 @@ final class OffsetKeeper: SimulatedClient {
         request.protocols = [.with { ($0.name, $0.metadata) = ("range", [place].subscription) }]
         ask(request, 4...9, link, world) {
             $0.errorCode
-        } _: { [unowned self] (answer, code, _) in
+        } _: { [unowned self] (response, code, _) in
             switch code {
-            case .none: (state, memberID, generation) = (.syncing, answer.memberId, answer.generationId)
-            case .memberIdRequired where memberID.isEmpty: memberID = answer.memberId
+            case .none: (state, memberID, generation) = (.syncing, response.memberId, response.generationId)
+            case .memberIdRequired where memberID.isEmpty: memberID = response.memberId
             default: abandon()
             }
         }
@@ -147,12 +147,12 @@ final class OffsetKeeper: SimulatedClient {
         var request = OffsetFetchRequest()
         request.groupId = links.group
         request.topics = [.with { ($0.name, $0.partitionIndexes) = (place.topic, [place.partition]) }]
-        ask(request, 2...7, link, world) { answer in
-            guard answer.errorCode == .none else { return answer.errorCode }
-            return answer.topics.first?.partitions.first?.errorCode
-        } _: { [unowned self] (answer, code, world) in
+        ask(request, 2...7, link, world) { response in
+            guard response.errorCode == .none else { return response.errorCode }
+            return response.topics.first?.partitions.first?.errorCode
+        } _: { [unowned self] (response, code, world) in
             guard code == .none, let committed else { return abandon() }
-            isMissed = answer.topics.first?.partitions.first?.committedOffset != committed.offset
+            isMissed = response.topics.first?.partitions.first?.committedOffset != committed.offset
             // The coordinator has run its expiry check since the offset's retention ended.
             if !isMissed, world.queue.now - committed.at > Self.commitPause * 2 / 3 { world.saw(.offsetKept) }
         }

@@ -11,7 +11,7 @@ final class OffsetReader: SimulatedClient {
     private let cluster: ClusterLinks
     private let history: GroupHistory
     private var operationsLeft: Int
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     init(index: Int, node: Int, history: GroupHistory, operationsMax: Int, nodes: Int, random: SeededRandom) {
@@ -23,7 +23,7 @@ final class OffsetReader: SimulatedClient {
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -33,10 +33,10 @@ final class OffsetReader: SimulatedClient {
         let pause = max(1, world.profile.traffic.groups.committerPause.nanosecondsSaturating)
         defer { world.wake(index, after: Int64.random(in: 1...pause, using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, operationsLeft > 0, let link = cluster.link(to: node, world) else { return }
+        guard !finishing, !isRequesting, operationsLeft > 0, let link = cluster.link(to: node, world) else { return }
         operationsLeft -= 1
-        isAsking = true
-        OffsetFetch(history: history).ask(link, using: &random, world) { [unowned self] _ in isAsking = false }
+        isRequesting = true
+        OffsetFetch(history: history).ask(link, using: &random, world) { [unowned self] _ in isRequesting = false }
         link.flush(world)
     }
 }

@@ -9,7 +9,7 @@ extension SimulatedMember {
     private static let protocolName = "range"
 
     func join(_ link: ClientLink, _ world: SimulatedWorld) {
-        isAsking = true
+        isRequesting = true
         var request = JoinGroupRequest()
         (request.groupId, request.memberId, request.groupInstanceId) = (history.name, memberID, instance)
         (request.sessionTimeoutMs, request.rebalanceTimeoutMs, request.protocolType) = (sessionTimeout, rebalanceTimeout, "consumer")
@@ -17,43 +17,43 @@ extension SimulatedMember {
         let newest = history.newest
         let versions: ClosedRange<Int16> = instance != nil ? 5...9 : isOld ? 0...3 : 4...9
         history.joinBegins()
-        link.ask(request, versions, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
-            history.joinEnds(isKnown: answer != nil, at: world.queue.now)
+        link.ask(request, versions, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
+            history.joinEnds(isKnown: response != nil, at: world.queue.now)
             let isCurrent = life == self.life
-            if isCurrent { isAsking = false }
-            guard let answer else { return }
-            if answer.errorCode == .none {
-                try history.joined(answer, life: life, instance: instance, newest: newest)
+            if isCurrent { isRequesting = false }
+            guard let response else { return }
+            if response.errorCode == .none {
+                try history.joined(response, life: life, instance: instance, newest: newest)
                 world.saw(.generationJoined)
             }
             guard isCurrent, case .joining = state else { return }
-            switch answer.errorCode {
-            case .none: joined(answer)
-            case .memberIdRequired where !isOld && instance == nil && memberID.isEmpty && !answer.memberId.isEmpty:
-                memberID = answer.memberId
-            default: try heed(answer.errorCode, "joins")
+            switch response.errorCode {
+            case .none: joined(response)
+            case .memberIdRequired where !isOld && instance == nil && memberID.isEmpty && !response.memberId.isEmpty:
+                memberID = response.memberId
+            default: try heed(response.errorCode, "joins")
             }
         }
     }
 
-    private func joined(_ answer: JoinGroupResponse) {
-        (memberID, generation, owned) = (answer.memberId, answer.generationId, [])
-        guard answer.leader == memberID, !answer.skipAssignment else {
+    private func joined(_ response: JoinGroupResponse) {
+        (memberID, generation, owned) = (response.memberId, response.generationId, [])
+        guard response.leader == memberID, !response.skipAssignment else {
             state = .syncing([])
             return
         }
         state = .syncing(
-            answer.members.enumerated().map { number, member in
-                let partitions = history.places.indices.filter { $0 % answer.members.count == number }.map { Int32($0) }
+            response.members.enumerated().map { number, member in
+                let partitions = history.places.indices.filter { $0 % response.members.count == number }.map { Int32($0) }
                 return .with {
                     $0.memberId = member.memberId
-                    $0.assignment = GroupAssignment(generation: answer.generationId, partitions: partitions).bytes
+                    $0.assignment = GroupAssignment(generation: response.generationId, partitions: partitions).bytes
                 }
             })
     }
 
     func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
-        isAsking = true
+        isRequesting = true
         var request = SyncGroupRequest()
         (request.groupId, request.generationId, request.memberId) = (history.name, generation, memberID)
         (request.groupInstanceId, request.protocolType, request.protocolName) = (instance, "consumer", Self.protocolName)
@@ -61,17 +61,17 @@ extension SimulatedMember {
         let newest = history.newest
         let (asked, node) = (world.queue.now, link.peer?.node)
         let versions: ClosedRange<Int16> = instance != nil ? 3...5 : isOld ? 0...2 : 1...5
-        link.ask(request, versions, world) { [unowned self, life, memberID, generation] (answer, world) throws(SimulationFailure) in
+        link.ask(request, versions, world) { [unowned self, life, memberID, generation] (response, world) throws(SimulationFailure) in
             let isCurrent = life == self.life
-            if isCurrent { isAsking = false }
-            guard let answer else { return }
+            if isCurrent { isRequesting = false }
+            guard let response else { return }
             var partitions: [Int32] = []
-            if answer.errorCode == .none {
-                partitions = try history.synced(answer.assignment, member: memberID, generation: generation, newest: newest)
+            if response.errorCode == .none {
+                partitions = try history.synced(response.assignment, member: memberID, generation: generation, newest: newest)
                 world.saw(.assignmentGiven)
             }
             guard isCurrent, case .syncing = state else { return }
-            guard answer.errorCode == .none else { return try heed(answer.errorCode, "syncs") }
+            guard response.errorCode == .none else { return try heed(response.errorCode, "syncs") }
             owned = partitions
             state = .stable
             try heard(asked, by: node, world)
@@ -88,8 +88,8 @@ extension SimulatedMember {
         } else {
             request.memberId = memberID
         }
-        link.ask(request, isBatch ? 3...5 : 0...2, world) { [unowned self, memberID] (answer, world) throws(SimulationFailure) in
-            guard let answer, answer.errorCode == .none, answer.members.allSatisfy({ $0.errorCode == .none }) else { return }
+        link.ask(request, isBatch ? 3...5 : 0...2, world) { [unowned self, memberID] (response, world) throws(SimulationFailure) in
+            guard let response, response.errorCode == .none, response.members.allSatisfy({ $0.errorCode == .none }) else { return }
             history.left(memberID)
             world.saw(way)
         }

@@ -41,7 +41,7 @@ final class SimulatedMember: SimulatedClient {
     private var heardBy: Int?
     /// Checks of responses received under the current id and generation. They run once a later request confirms the membership.
     private var claims: [Claim] = []
-    var isAsking = false
+    var isRequesting = false
     private var isBeating = false
     private var nextBeat: Int64 = 0
     private var nextCommit: Int64 = 0
@@ -51,7 +51,7 @@ final class SimulatedMember: SimulatedClient {
     private struct Claim {
         let generation: Int32
         let member: String
-        let toldAt: Int64
+        let notifiedAt: Int64
         let check: () throws(SimulationFailure) -> Void
     }
 
@@ -107,7 +107,7 @@ final class SimulatedMember: SimulatedClient {
         if !finishing, random.chance(world.profile.traffic.groups.goingChance) { return go(world) }
         guard let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
-        guard !isAsking else { return }
+        guard !isRequesting else { return }
         guard history.isAnchored else { return commit(as: "", -1, link, world) }
         switch state {
         case .away: break
@@ -123,7 +123,7 @@ final class SimulatedMember: SimulatedClient {
         // Close any connections that the previous process left open.
         links.hangUp(world)
         life.number += 1
-        (isAsking, isBeating) = (false, false)
+        (isRequesting, isBeating) = (false, false)
         (memberID, generation, owned) = ("", -1, [])
         heardBy = nil
         state = .joining
@@ -132,7 +132,7 @@ final class SimulatedMember: SimulatedClient {
     /// Leaves the group, or crashes with or without closing its connections.
     private func go(_ world: SimulatedWorld) {
         world.saw(.memberWentAway)
-        if case .stable = state, !isAsking, random.chance(0.4), let coordinator = links.toCoordinator(world) {
+        if case .stable = state, !isRequesting, random.chance(0.4), let coordinator = links.toCoordinator(world) {
             // Sometimes act as if the coordinator had changed unnoticed: send LeaveGroup to another node, and do not retry.
             let former = life.number % 4 == 3 ? links.toFormerCoordinator(world) : nil
             let link = former ?? coordinator
@@ -173,10 +173,10 @@ final class SimulatedMember: SimulatedClient {
         case 0: if let former { commit(as: former.id, former.generation, link, world) }
         case 10: describe(link, world)
         case 1...3:
-            isAsking = true
+            isRequesting = true
             OffsetFetch(history: history).ask(link, using: &random, world) { [unowned self, life] code in
                 guard life == self.life else { return }
-                isAsking = false
+                isRequesting = false
                 if code.isOfCoordinator { links.forgetCoordinator() }
             }
         default: commit(as: memberID, generation, link, world)
@@ -188,24 +188,24 @@ final class SimulatedMember: SimulatedClient {
         heardAt = max(heardAt, asked)
         if let node, let heardBy, node != heardBy { world.saw(.generationOutlivedCoordinator) }
         heardBy = node ?? heardBy
-        let proven = claims.filter { $0.generation == generation && $0.member == memberID && $0.toldAt <= asked }
-        claims.removeAll { $0.generation != generation || $0.member != memberID || $0.toldAt <= asked }
+        let proven = claims.filter { $0.generation == generation && $0.member == memberID && $0.notifiedAt <= asked }
+        claims.removeAll { $0.generation != generation || $0.member != memberID || $0.notifiedAt <= asked }
         for claim in proven { try claim.check() }
     }
 
     /// - Parameter check: throws if the response just received is impossible for a group that this client is a member of.
     private func claim(_ world: SimulatedWorld, _ check: @escaping () throws(SimulationFailure) -> Void) {
-        claims.append(Claim(generation: generation, member: memberID, toldAt: world.queue.now, check: check))
+        claims.append(Claim(generation: generation, member: memberID, notifiedAt: world.queue.now, check: check))
     }
 
     private func describe(_ link: ClientLink, _ world: SimulatedWorld) {
-        isAsking = true
+        isRequesting = true
         let request = DescribeGroupsRequest.with { $0.groups = [history.name] }
-        link.ask(request, 0...6, world) { [unowned self, life, generation] (answer, world) throws(SimulationFailure) in
+        link.ask(request, 0...6, world) { [unowned self, life, generation] (response, world) throws(SimulationFailure) in
             guard life == self.life else { return }
-            isAsking = false
-            guard let answer else { return }
-            guard let description = answer.groups.first else { throw history.failure("a description is not answered") }
+            isRequesting = false
+            guard let response else { return }
+            guard let description = response.groups.first else { throw history.failure("a description is not answered") }
             if description.errorCode.isOfCoordinator { return links.forgetCoordinator() }
             guard generation == self.generation, case .stable = state else { return }
             claim(world) { [history, unowned world] () throws(SimulationFailure) in
@@ -221,30 +221,30 @@ final class SimulatedMember: SimulatedClient {
         let request = HeartbeatRequest.with {
             ($0.groupId, $0.generationId, $0.memberId, $0.groupInstanceId) = (history.name, generation, memberID, instance)
         }
-        link.ask(request, instance == nil ? 0...4 : 3...4, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
+        link.ask(request, instance == nil ? 0...4 : 3...4, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
             guard life == self.life else { return }
             isBeating = false
-            guard let answer, request.memberId == memberID, request.generationId == generation, case .stable = state else { return }
-            if answer.errorCode == .none { try heard(asked, by: node, world) }
-            try history.disturbed(self, answer.errorCode, world)
-            try heed(answer.errorCode, "beats")
+            guard let response, request.memberId == memberID, request.generationId == generation, case .stable = state else { return }
+            if response.errorCode == .none { try heard(asked, by: node, world) }
+            try history.disturbed(self, response.errorCode, world)
+            try heed(response.errorCode, "beats")
         }
     }
 
     private func commit(as id: String, _ generation: Int32, _ link: ClientLink, _ world: SimulatedWorld) {
         let places = generation == self.generation && !owned.isEmpty ? owned.map { Int($0) } : Array(history.places.indices)
         guard let place = places.randomElement(using: &random) else { return }
-        isAsking = true
+        isRequesting = true
         let now = world.queue.now
         let commit = history.beginCommit([place], generation: generation, member: id, at: now)
         var request = history.request(commit)
         if generation >= 0 { request.groupInstanceId = instance }
         let node = link.peer?.node
         let isOwn = generation >= 0 && id == memberID && generation == self.generation
-        link.ask(request, instance == nil ? 1...9 : 7...9, world) { [unowned self, life] (answer, world) throws(SimulationFailure) in
-            if life == self.life { isAsking = false }
-            guard let answer else { return }
-            let code = answer.topics.first?.partitions.first?.errorCode ?? .unknownServerError
+        link.ask(request, instance == nil ? 1...9 : 7...9, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
+            if life == self.life { isRequesting = false }
+            guard let response else { return }
+            let code = response.topics.first?.partitions.first?.errorCode ?? .unknownServerError
             try history.answered(commit, code, at: world.queue.now)
             if code == .none {
                 world.saw(generation >= 0 ? .memberCommitted : .offsetCommitted)

@@ -39,9 +39,9 @@ final class Transformer: SimulatedClient {
     /// The sequence number of the next record. It is the same in every partition.
     private var sequence: Int32 = 0
     private var unwritten: [Int32] = []
-    private var isAsking = false
+    private var isRequesting = false
     /// A fenced client pauses until this time, so that its successor can make progress.
-    private var restsUntil: Int64 = 0
+    private var resumesAt: Int64 = 0
     private var operationsLeft: Int
     private var finishing = false
 
@@ -73,7 +73,7 @@ final class Transformer: SimulatedClient {
         partitions.step(world, mayHangUp: !finishing)
         transactions.step(world, mayHangUp: !finishing)
         groups.step(world, mayHangUp: !finishing)
-        guard !isAsking, !isIdle, finishing || world.queue.now >= restsUntil else { return }
+        guard !isRequesting, !isIdle, finishing || world.queue.now >= resumesAt else { return }
         // Simulate a restart of the process. InitProducerId must end any transaction that was left open.
         if !finishing, random.chance(Self.restartChance) { step = .initialize }
         switch step {
@@ -97,16 +97,16 @@ final class Transformer: SimulatedClient {
         done: @escaping (Message.Response, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         guard let link = links.toCoordinator(world) else { return }
-        isAsking = true
-        link.ask(request, versions, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            guard let answer else { return links.forgetCoordinator() }
-            let told = code(answer) ?? .unknownServerError
-            switch told {
-            case .none: try done(answer, world)
+        isRequesting = true
+        link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            guard let response else { return links.forgetCoordinator() }
+            let reported = code(response) ?? .unknownServerError
+            switch reported {
+            case .none: try done(response, world)
             case .concurrentTransactions, .unstableOffsetCommit, .unknownTopicOrPartition: break
-            case _ where told.isOfCoordinator: links.forgetCoordinator()
-            default: try refused(told, to: Message.apiKey, world)
+            case _ where reported.isOfCoordinator: links.forgetCoordinator()
+            default: try refused(reported, to: Message.apiKey, world)
             }
         }
         link.flush(world)
@@ -119,7 +119,7 @@ final class Transformer: SimulatedClient {
         case .invalidProducerIdMapping where producer.epoch >= EdgeCaseWorkload.firstProducerEpoch, .producerFenced, .invalidProducerEpoch,
             .invalidTxnState, .transactionAbortable:
             world.saw(.transformerFenced)
-            restsUntil = world.queue.now + Int64.random(in: 0...2_000_000_000, using: &random)
+            resumesAt = world.queue.now + Int64.random(in: 0...2_000_000_000, using: &random)
             step = .initialize
         default:
             throw SimulationFailure(.safety, "\(loop.name): client \(index) is told \(code) when it asks for \(api) at number \(number)")
@@ -133,8 +133,8 @@ final class Transformer: SimulatedClient {
         }
         ask(request, 0...5, of: transactions, world) {
             $0.errorCode
-        } done: { [unowned self] (answer, _) in
-            adopt(ProducerIdentity(id: answer.producerId, epoch: answer.producerEpoch))
+        } done: { [unowned self] (response, _) in
+            adopt(ProducerIdentity(id: response.producerId, epoch: response.producerEpoch))
             step = .askOffset
         }
     }
@@ -158,16 +158,16 @@ final class Transformer: SimulatedClient {
             }
         }
         let before = loop.end
-        ask(request, isBatch ? 8...9 : 7...7, of: groups, world) { answer in
-            let code = isBatch ? answer.groups.first?.errorCode : answer.errorCode
+        ask(request, isBatch ? 8...9 : 7...7, of: groups, world) { response in
+            let code = isBatch ? response.groups.first?.errorCode : response.errorCode
             guard code?.isNone ?? false else { return code }
             return isBatch
-                ? answer.groups.first?.topics.first?.partitions.first?.errorCode : answer.topics.first?.partitions.first?.errorCode
-        } done: { [unowned self] (answer, world) throws(SimulationFailure) in
+                ? response.groups.first?.topics.first?.partitions.first?.errorCode : response.topics.first?.partitions.first?.errorCode
+        } done: { [unowned self] (response, world) throws(SimulationFailure) in
             let offset =
                 isBatch
-                ? answer.groups.first?.topics.first?.partitions.first?.committedOffset
-                : answer.topics.first?.partitions.first?.committedOffset
+                ? response.groups.first?.topics.first?.partitions.first?.committedOffset
+                : response.topics.first?.partitions.first?.committedOffset
             let found = Int(max(0, offset ?? 0))
             guard found >= before else {
                 throw SimulationFailure(.safety, "\(loop.name): the group was at \(before), and is at \(found)")
@@ -191,8 +191,8 @@ final class Transformer: SimulatedClient {
             ($0.v3AndBelowTransactionalId, $0.v3AndBelowProducerId, $0.v3AndBelowProducerEpoch) = (loop.name, producer.id, producer.epoch)
             $0.v3AndBelowTopics = [.with { ($0.name, $0.partitions) = (topic.name, unwritten) }]
         }
-        ask(request, 0...3, of: transactions, world) { answer in
-            answer.resultsByTopicV3AndBelow.first?.resultsByPartition.first?.partitionErrorCode
+        ask(request, 0...3, of: transactions, world) { response in
+            response.resultsByTopicV3AndBelow.first?.resultsByPartition.first?.partitionErrorCode
         } done: { [unowned self] (_, _) in
             step = .write
         }
@@ -206,10 +206,10 @@ final class Transformer: SimulatedClient {
         }
         guard let leader = partitions.leader(of: topic.name, partition)?.node, let link = partitions.link(to: leader, world) else { return }
         let request = produce(to: partition, at: world.queue.now)
-        isAsking = true
-        link.ask(request, isOld ? 3...11 : 12...12, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            let code = answer?.responses.first?.partitionResponses.first?.errorCode
+        isRequesting = true
+        link.ask(request, isOld ? 3...11 : 12...12, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            let code = response?.responses.first?.partitionResponses.first?.errorCode
             switch code {
             case .some(.none): unwritten.removeAll { $0 == partition }
             case nil, .notLeaderOrFollower, .requestTimedOut, .unknownTopicOrPartition: partitions.forgetLeader(of: topic.name, partition)
@@ -274,8 +274,8 @@ final class Transformer: SimulatedClient {
         }
         ask(request, isOld ? 0...4 : 5...5, of: transactions, world) {
             $0.errorCode
-        } done: { [unowned self] (answer, world) in
-            if answer.producerId >= 0 { adopt(ProducerIdentity(id: answer.producerId, epoch: answer.producerEpoch)) }
+        } done: { [unowned self] (response, world) in
+            if response.producerId >= 0 { adopt(ProducerIdentity(id: response.producerId, epoch: response.producerEpoch)) }
             if commits {
                 number += 1
                 loop.end = max(loop.end, number)

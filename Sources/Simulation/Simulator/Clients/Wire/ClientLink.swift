@@ -65,7 +65,7 @@ final class ClientLink {
     /// Closes the connection if a response or the connection attempt has timed out.
     func hangUpIfOverdue(_ world: SimulatedWorld) {
         guard connection != nil, world.queue.now >= patienceEnds, peer == nil || !outstanding.isEmpty else { return }
-        if let peer, let asked = outstanding.first, let due = world.answersDue, world.lives(peer) {
+        if let peer, let asked = outstanding.first, let due = world.responsesDue, world.lives(peer) {
             // The faults are over, the connection is up and the node is running, so a missing response is a bug.
             guard patienceEnds < due + Self.owedWithin else {
                 let what = "\(asked.apiKey) v\(asked.version)"

@@ -19,10 +19,10 @@ final class ClusterLinks {
     private(set) var controller: Int?
     /// The topics to request metadata for.
     var topics: [String]
-    private var isAsking = false
+    private var isRequesting = false
     private var isStale = true
     private var usesOnlyIdleLinks = false
-    private var askedAt: Int64 = -1_000_000_000
+    private var requestedAt: Int64 = -1_000_000_000
 
     private static let metadataPause: Int64 = 100_000_000
     private static let reconnectPause: Int64 = 50_000_000
@@ -97,26 +97,26 @@ final class ClusterLinks {
             link.hangUpIfOverdue(world)
             if mayHangUp, link.peer != nil, random.chance(0.003) { link.hangUp(world) }
         }
-        guard isStale, !isAsking, world.queue.now >= askedAt + Self.metadataPause else { return }
+        guard isStale, !isRequesting, world.queue.now >= requestedAt + Self.metadataPause else { return }
         guard let link = link(to: Int.random(in: 0..<links.count, using: &random), world) else { return }
         if usesOnlyIdleLinks, link.openCount > 0 { return }
-        isAsking = true
-        askedAt = world.queue.now
+        isRequesting = true
+        requestedAt = world.queue.now
         let request = MetadataRequest.with {
             $0.topics = topics.map { topic in .with { $0.name = topic } }
             $0.allowAutoTopicCreation = false
         }
-        link.ask(request, 7...13, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            if let answer { learn(answer) }
+        link.ask(request, 7...13, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            if let response { learn(response) }
         }
         link.flush(world)
     }
 
-    private func learn(_ answer: MetadataResponse) {
+    private func learn(_ response: MetadataResponse) {
         isStale = false
-        if answer.controllerId > 0 { controller = NodeID(answer.controllerId).linkIndex } else { isStale = true }
-        for topic in answer.topics {
+        if response.controllerId > 0 { controller = NodeID(response.controllerId).linkIndex } else { isStale = true }
+        for topic in response.topics {
             guard let name = topic.name, topic.errorCode == .none else { continue }
             for known in topic.partitions where known.leaderId > 0 && known.errorCode == .none {
                 leaders[Key(topic: name, partition: known.partitionIndex), default: LeaderGuess()]

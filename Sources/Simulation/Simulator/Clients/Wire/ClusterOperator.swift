@@ -22,7 +22,7 @@ final class ClusterOperator: SimulatedClient {
     private let nodes: Int
     private let cluster: ClusterLinks
     private var operationsLeft: Int
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
     /// The next step in restoring the cluster. Each operation resets it to the first step.
     private var restoring = Restoring.nothing
@@ -39,7 +39,7 @@ final class ClusterOperator: SimulatedClient {
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking && restoring == .nothing }
+    var isIdle: Bool { !isRequesting && restoring == .nothing }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -48,7 +48,7 @@ final class ClusterOperator: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...(finishing ? 50_000_000 : Self.pause), using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !isAsking, let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world) else { return }
+        guard !isRequesting, let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world) else { return }
         defer { link.flush(world) }
         if finishing { return restore(link, world) }
         guard operationsLeft > 0 else { return }
@@ -92,11 +92,11 @@ final class ClusterOperator: SimulatedClient {
                 $0.partitions = [.with { ($0.partitionIndex, $0.replicas) = (move.partition, move.replicas) }]
             }
         }
-        isAsking = true
-        link.ask(request, 1...1, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            guard let answer, answer.errorCode == .none else { return }
-            if answer.responses.allSatisfy({ $0.partitions.allSatisfy { $0.errorCode == .none } }) { done() }
+        isRequesting = true
+        link.ask(request, 1...1, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            guard let response, response.errorCode == .none else { return }
+            if response.responses.allSatisfy({ $0.partitions.allSatisfy { $0.errorCode == .none } }) { done() }
         }
     }
 
@@ -143,10 +143,10 @@ final class ClusterOperator: SimulatedClient {
                 $0.configs = [.with { ($0.name, $0.configOperation, $0.value) = ("node.state", state == nil ? 1 : 0, state) }]
             }
         }
-        isAsking = true
-        link.ask(request, 0...1, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            if let answer, answer.responses.allSatisfy({ $0.errorCode == .none }) { done() }
+        isRequesting = true
+        link.ask(request, 0...1, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            if let response, response.responses.allSatisfy({ $0.errorCode == .none }) { done() }
         }
     }
 }

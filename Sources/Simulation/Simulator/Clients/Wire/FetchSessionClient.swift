@@ -21,7 +21,7 @@ struct FetchSessionClient {
     /// Keyed by the partition's index in the client's list.
     private(set) var told: [Int: Told] = [:]
     /// Whether a request is in flight. A session has only one at a time.
-    var isAsking = false
+    var isRequesting = false
 
     init(usesIDs: Bool) { self.usesIDs = usesIDs }
 
@@ -39,7 +39,7 @@ struct FetchSessionClient {
             request.topics.append(.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) })
         }
         told = Dictionary(uniqueKeysWithValues: wanted.map { ($0.number, $0.told) })
-        isAsking = true
+        isRequesting = true
         return request
     }
 

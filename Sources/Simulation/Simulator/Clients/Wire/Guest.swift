@@ -18,7 +18,7 @@ final class Guest: SimulatedClient {
     private var random: SeededRandom
     private let cluster: ClusterLinks
     private let rules: any KeptRules
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     init(index: Int, of rules: any KeptRules, node: Int, nodes: Int, random: SeededRandom) {
@@ -30,7 +30,7 @@ final class Guest: SimulatedClient {
     }
 
     var principal: Principal { rules.guest }
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -39,14 +39,14 @@ final class Guest: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...50_000_000, using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, let latest = rules.history.latest, let link = cluster.link(to: node, world) else { return }
+        guard !finishing, !isRequesting, let latest = rules.history.latest, let link = cluster.link(to: node, world) else { return }
         let rule = Int.random(in: max(0, latest - 1)...latest, using: &random)
         let node = link.peer?.node ?? node
         guard rules.history.probedNodes.insert(node).inserted else { return }
-        isAsking = true
+        isRequesting = true
         if world.profile.hasSingleAddress, principal != .anonymous { probeForwardedPrincipal(link, world) }
         rules.attempt(rule, link, world) { [unowned self] (counts, world) throws(SimulationFailure) in
-            isAsking = false
+            isRequesting = false
             rules.history.probedNodes.remove(node)
             guard let counts else { return }
             if try rules.history.told(rule, counts: counts, by: node) { world.saw(.ruleTakenBack) }
@@ -60,8 +60,8 @@ final class Guest: SimulatedClient {
         let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
         let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
         link.ask(ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }, 1...8, world) {
-            (answer, _) throws(SimulationFailure) in
-            guard let code = answer?.topics.first?.partitions.first?.errorCode else { return }
+            (response, _) throws(SimulationFailure) in
+            guard let code = response?.topics.first?.partitions.first?.errorCode else { return }
             if code != .topicAuthorizationFailed, code != .notLeaderOrFollower {
                 throw SimulationFailure(.safety, "a guest without permission gets \(code) for the offsets of \(place.topic)")
             }

@@ -42,7 +42,7 @@ final class IdempotentProducer: SimulatedClient {
     private let batchesMax: Int
     private var queues: [Queue]
     private var identity: (id: Int64, epoch: Int16)?
-    private var isAsking = false
+    private var isRequesting = false
     private var nextAttempt: UInt64 = 1
     private var made = 0
     private var nextBatchAt: Int64 = 0
@@ -67,25 +67,25 @@ final class IdempotentProducer: SimulatedClient {
         defer { world.wake(index, after: Int64.random(in: 1...40_000_000, using: &random)) }
         if world.profile.traffic.hasWindowPerConnection { cluster.refreshThroughIdleLink() }
         cluster.step(world, mayHangUp: !finishing)
-        guard let identity else { return askIdentity(world) }
+        guard let identity else { return requestIdentity(world) }
         make(identity, world)
         send(world)
     }
 
     // MARK: - Producer id
 
-    private func askIdentity(_ world: SimulatedWorld) {
-        guard !isAsking, !finishing || !isIdle else { return }
+    private func requestIdentity(_ world: SimulatedWorld) {
+        guard !isRequesting, !finishing || !isIdle else { return }
         let node = cluster.controller ?? Int.random(in: 0..<world.profile.nodes, using: &random)
         guard let link = cluster.link(to: node, world) else { return cluster.forgetController() }
-        isAsking = true
+        isRequesting = true
         link.ask(InitProducerIdRequest.with { $0.transactionalId = nil }, 0...5, world) {
-            [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            guard let answer, answer.errorCode == .none else { return cluster.forgetController() }
-            try world.producerIDs.gave(answer.producerId)
+            [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            guard let response, response.errorCode == .none else { return cluster.forgetController() }
+            try world.producerIDs.gave(response.producerId)
             world.saw(.producerIDGiven)
-            begin(as: answer.producerId, answer.producerEpoch)
+            begin(as: response.producerId, response.producerEpoch)
         }
         link.flush(world)
     }
@@ -202,9 +202,9 @@ final class IdempotentProducer: SimulatedClient {
         }
         // An acknowledgement counts even if the producer has restarted meanwhile.
         let batches = sent.map { one in queues[one.queue].batches.first { $0.attempt == one.attempt } }
-        link.ask(request, 3...13, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            guard let answer else { return sent.forEach { failed($0, world, pause: 0) } }
-            let results = answer.responses.flatMap(\.partitionResponses)
+        link.ask(request, 3...13, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            guard let response else { return sent.forEach { failed($0, world, pause: 0) } }
+            let results = response.responses.flatMap(\.partitionResponses)
             guard results.count == sent.count else {
                 throw SimulationFailure(.safety, "client \(index): \(sent.count) partitions were asked, \(results.count) are answered")
             }

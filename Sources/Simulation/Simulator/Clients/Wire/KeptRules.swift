@@ -24,7 +24,7 @@ protocol KeptRules {
 }
 
 /// ACLs that allow a guest to describe a topic.
-struct KeptRights: KeptRules {
+struct KeptAcls: KeptRules {
     let history = RuleHistory()
     let guest = Principal(name: "guest")
 
@@ -38,8 +38,8 @@ struct KeptRights: KeptRules {
             ($0.resourceType, $0.resourceName, $0.resourcePatternType) = (2, topic(rule), 3)
             ($0.principal, $0.host, $0.operation, $0.permissionType) = ("\(guest)", "*", 8, 3)
         }
-        link.ask(CreateAclsRequest.with { $0.creations = [wanted] }, 1...3, world) { (answer, world) throws(SimulationFailure) in
-            try done(answer?.results.first?.errorCode, world)
+        link.ask(CreateAclsRequest.with { $0.creations = [wanted] }, 1...3, world) { (response, world) throws(SimulationFailure) in
+            try done(response?.results.first?.errorCode, world)
         }
     }
 
@@ -51,11 +51,11 @@ struct KeptRights: KeptRules {
             ($0.resourceTypeFilter, $0.resourceNameFilter, $0.patternTypeFilter) = (2, topic(rule), 3)
             ($0.principalFilter, $0.hostFilter, $0.operation, $0.permissionType) = (nil, nil, 1, 1)
         }
-        link.ask(DeleteAclsRequest.with { $0.filters = [filter] }, 1...3, world) { (answer, world) throws(SimulationFailure) in
-            if let result = answer?.filterResults.first, result.errorCode.isNone, result.matchingAcls.count != 1 {
+        link.ask(DeleteAclsRequest.with { $0.filters = [filter] }, 1...3, world) { (response, world) throws(SimulationFailure) in
+            if let result = response?.filterResults.first, result.errorCode.isNone, result.matchingAcls.count != 1 {
                 throw SimulationFailure(.safety, "rule \(rule) was made, and is not there to be deleted")
             }
-            try done(answer?.filterResults.first?.errorCode, world)
+            try done(response?.filterResults.first?.errorCode, world)
         }
     }
 
@@ -65,8 +65,8 @@ struct KeptRights: KeptRules {
         let request = DescribeTopicPartitionsRequest.with {
             ($0.topics, $0.responsePartitionLimit) = ([.with { $0.name = topic(rule) }], 10)
         }
-        link.ask(request, 0...0, world) { (answer, world) throws(SimulationFailure) in
-            let code = answer?.topics.first?.errorCode
+        link.ask(request, 0...0, world) { (response, world) throws(SimulationFailure) in
+            let code = response?.topics.first?.errorCode
             guard code == nil || code == .topicAuthorizationFailed || code == .unknownTopicOrPartition else {
                 throw SimulationFailure(.safety, "a guest is told \(code.map { "\($0)" } ?? "") of a topic that does not exist")
             }
@@ -94,8 +94,8 @@ struct KeptQuotas: KeptRules {
             $0.entity = [.with { ($0.entityType, $0.entityName) = ("client-id", program(rule)) }]
             $0.ops = [.with { ($0.key, $0.value, $0.remove) = ("producer_byte_rate", rate ?? 0, rate == nil) }]
         }
-        link.ask(AlterClientQuotasRequest.with { $0.entries = [entry] }, 0...1, world) { (answer, world) throws(SimulationFailure) in
-            try done(answer?.entries.first?.errorCode, world)
+        link.ask(AlterClientQuotasRequest.with { $0.entries = [entry] }, 0...1, world) { (response, world) throws(SimulationFailure) in
+            try done(response?.entries.first?.errorCode, world)
         }
     }
 
@@ -122,8 +122,8 @@ struct KeptQuotas: KeptRules {
                 }
             ]
         }
-        link.ask(request, 3...9, as: program(rule), world) { (answer, world) throws(SimulationFailure) in
-            try done(answer.map { $0.throttleTimeMs > 0 }, world)
+        link.ask(request, 3...9, as: program(rule), world) { (response, world) throws(SimulationFailure) in
+            try done(response.map { $0.throttleTimeMs > 0 }, world)
         }
     }
 }

@@ -12,7 +12,7 @@ final class RackConsumer: SimulatedClient {
         var offset: Int64 = 0
         /// The zero-based index of the preferred read replica; nil to fetch from the leader.
         var replica: Int?
-        var isAsking = false
+        var isRequesting = false
         /// Whether the offset is out of range, so that the log start offset must be looked up.
         var isLost = false
     }
@@ -45,7 +45,7 @@ final class RackConsumer: SimulatedClient {
         isCaughtUp = finishing && positions.allSatisfy { $0.offset >= world.model($0.place.group).acknowledgedEnd }
         cluster.step(world, mayHangUp: !finishing)
         // Shuffle: a connection allows only a few requests in flight, so a fixed order would starve the last partitions.
-        for number in positions.indices.shuffled(using: &random) where !positions[number].isAsking {
+        for number in positions.indices.shuffled(using: &random) where !positions[number].isRequesting {
             // Occasionally let the preferred replica expire, and return to the leader.
             if random.chance(0.01) { positions[number].replica = nil }
             if positions[number].isLost { findStart(number, world) } else { fetch(number, world) }
@@ -71,21 +71,21 @@ final class RackConsumer: SimulatedClient {
         request.maxWaitMs = finishing ? 0 : Int32.random(in: 0...300, using: &random)
         request.minBytes = 1
         request.maxBytes = 1 << 20
-        positions[number].isAsking = true
-        link.ask(request, 11...17, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            positions[number].isAsking = false
-            guard let answer = answer?.responses.first?.partitions.first else { return positions[number].replica = nil }
-            try received(answer, number, from: replica, world)
+        positions[number].isRequesting = true
+        link.ask(request, 11...17, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            positions[number].isRequesting = false
+            guard let response = response?.responses.first?.partitions.first else { return positions[number].replica = nil }
+            try received(response, number, from: replica, world)
         }
         link.flush(world)
     }
 
     /// - Parameter replica: the node that was fetched from; nil if it was the presumed leader.
     private func received(
-        _ answer: FetchResponse.PartitionData, _ number: Int, from replica: Int?, _ world: SimulatedWorld
+        _ response: FetchResponse.PartitionData, _ number: Int, from replica: Int?, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
         let (place, offset) = (positions[number].place, positions[number].offset)
-        switch answer.errorCode {
+        switch response.errorCode {
         case .none: break
         case .offsetOutOfRange:
             guard world.model(place.group).mayHaveTrimmed(beyond: offset) else {
@@ -99,9 +99,9 @@ final class RackConsumer: SimulatedClient {
             positions[number].replica = nil
             return cluster.forgetLeader(of: place.topic, place.partition)
         }
-        let records = answer.records?.buffer
-        guard answer.preferredReadReplica < 0 else {
-            let preferred = Int(answer.preferredReadReplica) - 1
+        let records = response.records?.buffer
+        guard response.preferredReadReplica < 0 else {
+            let preferred = Int(response.preferredReadReplica) - 1
             guard records?.readableBytes ?? 0 == 0, world.nodes[preferred].configuration.rack == rack else {
                 throw failure("group \(place.group): node \(preferred) is named, which is not in \(rack), or records come with it")
             }
@@ -109,7 +109,7 @@ final class RackConsumer: SimulatedClient {
         }
         guard let records, records.readableBytes > 0 else { return }
         if let replica, world.committed(place.group).isDeposed(world.nodes[replica].configuration.id) { world.saw(.recordsOfFollower) }
-        positions[number].offset = try world.model(place.group).read(records, from: offset, below: answer.highWatermark)
+        positions[number].offset = try world.model(place.group).read(records, from: offset, below: response.highWatermark)
     }
 
     private func findStart(_ number: Int, _ world: SimulatedWorld) {
@@ -119,14 +119,14 @@ final class RackConsumer: SimulatedClient {
         else { return }
         let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
         let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
-        positions[number].isAsking = true
+        positions[number].isRequesting = true
         link.ask(ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }, 1...8, world) {
-            [unowned self] (answer, _) throws(SimulationFailure) in
-            positions[number].isAsking = false
-            guard let answer = answer?.topics.first?.partitions.first, answer.errorCode == .none else {
+            [unowned self] (response, _) throws(SimulationFailure) in
+            positions[number].isRequesting = false
+            guard let response = response?.topics.first?.partitions.first, response.errorCode == .none else {
                 return cluster.forgetLeader(of: place.topic, place.partition)
             }
-            (positions[number].offset, positions[number].isLost) = (max(positions[number].offset, answer.offset), false)
+            (positions[number].offset, positions[number].isLost) = (max(positions[number].offset, response.offset), false)
         }
         link.flush(world)
     }

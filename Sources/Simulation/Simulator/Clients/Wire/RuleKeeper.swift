@@ -9,7 +9,7 @@ final class RuleKeeper: SimulatedClient {
     private let cluster: ClusterLinks
     private let rules: any KeptRules
     private var isMade = false
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     private static let pause: Int64 = 300_000_000
@@ -22,7 +22,7 @@ final class RuleKeeper: SimulatedClient {
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -31,13 +31,13 @@ final class RuleKeeper: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...Self.pause, using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world) else { return }
-        isAsking = true
+        guard !finishing, !isRequesting, let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world) else { return }
+        isRequesting = true
         let isMaking = !isMade
         if isMaking { rules.history.begins() }
         guard let rule = rules.history.latest else { return }
         let settle = { [unowned self] (code: ErrorCode?, _: SimulatedWorld) throws(SimulationFailure) in
-            isAsking = false
+            isRequesting = false
             // The request may have taken effect, or may still do so. Move on to a new rule.
             if code != ErrorCode.none { rules.history.losesTrack() }
             isMade = isMaking && code == ErrorCode.none

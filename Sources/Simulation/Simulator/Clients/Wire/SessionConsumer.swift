@@ -17,7 +17,7 @@ final class SessionConsumer: SimulatedClient {
         /// Whether the offset is out of range, so that the log start offset must be looked up.
         var isLost = false
         /// The number of consecutive responses without records although some were available.
-        var vainAnswers = 0
+        var uselessResponses = 0
         /// When the first of them arrived.
         var vainSince: Int64 = 0
     }
@@ -59,7 +59,7 @@ final class SessionConsumer: SimulatedClient {
         isCaughtUp = finishing && positions.allSatisfy { $0.offset >= world.model($0.place.group).acknowledgedEnd }
         cluster.step(world, mayHangUp: !finishing)
         if !finishing { turnAway() }
-        for node in sessions.indices where !sessions[node].isAsking { fetch(from: node, world) }
+        for node in sessions.indices where !sessions[node].isRequesting { fetch(from: node, world) }
         findStarts(world)
     }
 
@@ -97,48 +97,48 @@ final class SessionConsumer: SimulatedClient {
         request.maxBytes = finishing ? 1 << 20 : [1, 2000, 1 << 20].randomElement(using: &random) ?? 1
         let asked = wanted.map { wanted in
             let model = world.model(wanted.place.group)
-            return Asked(
+            return Requested(
                 number: wanted.number, offset: wanted.told.offset, hasMore: model.acknowledgedEnd > wanted.told.offset,
-                trimmed: model.trimmed, askedAt: world.queue.now)
+                trimmed: model.trimmed, requestedAt: world.queue.now)
         }
         let peer = link.peer
-        link.ask(request, sessions[node].versions, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            sessions[node].isAsking = false
-            guard let answer else { return sessions[node].reset(usesIDs: Bool.random(using: &random)) }
-            try received(answer, of: node, asked, isFull: isFull, peer, world)
+        link.ask(request, sessions[node].versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            sessions[node].isRequesting = false
+            guard let response else { return sessions[node].reset(usesIDs: Bool.random(using: &random)) }
+            try received(response, of: node, asked, isFull: isFull, peer, world)
         }
         link.flush(world)
     }
 
-    private struct Asked {
+    private struct Requested {
         var number: Int
         var offset: Int64
         /// Whether records at or after the offset had been acknowledged when the request was sent.
         var hasMore: Bool
         /// The acknowledged log start offset when the request was sent.
         var trimmed: Int64
-        var askedAt: Int64
+        var requestedAt: Int64
     }
 
     private func received(
-        _ answer: FetchResponse, of node: Int, _ asked: [Asked], isFull: Bool, _ peer: NodeKey?, _ world: SimulatedWorld
+        _ response: FetchResponse, of node: Int, _ asked: [Requested], isFull: Bool, _ peer: NodeKey?, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
-        switch answer.errorCode {
+        switch response.errorCode {
         case .none: break
         case .fetchSessionIdNotFound where peer != sessions[node].peer:
             world.saw(.sessionLost)
             return sessions[node].reset(usesIDs: sessions[node].usesIDs)
-        default: throw failure("node \(node) ends the session \(sessions[node].id) of its own life: \(answer.errorCode)")
+        default: throw failure("node \(node) ends the session \(sessions[node].id) of its own life: \(response.errorCode)")
         }
         if asked.isEmpty {
             sessions[node].ended()
         } else if isFull {
-            sessions[node].began(answer.sessionId, with: peer)
+            sessions[node].began(response.sessionId, with: peer)
         } else {
             sessions[node].continued()
         }
         var named: Set<Int> = []
-        for topic in answer.responses {
+        for topic in response.responses {
             for partition in topic.partitions {
                 let one = asked.first { one in
                     let place = positions[one.number].place
@@ -155,11 +155,11 @@ final class SessionConsumer: SimulatedClient {
     }
 
     private func received(
-        _ answer: FetchResponse.PartitionData, of node: Int, _ asked: Asked, isFull: Bool, _ world: SimulatedWorld
+        _ response: FetchResponse.PartitionData, of node: Int, _ asked: Requested, isFull: Bool, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
         let place = positions[asked.number].place
         let model = world.model(place.group)
-        switch answer.errorCode {
+        switch response.errorCode {
         case .none: break
         case .offsetOutOfRange:
             guard model.mayHaveTrimmed(beyond: asked.offset) else {
@@ -168,29 +168,29 @@ final class SessionConsumer: SimulatedClient {
             if positions[asked.number].offset == asked.offset { positions[asked.number].isLost = true }
             return
         case .notLeaderOrFollower, .fencedLeaderEpoch, .unknownLeaderEpoch, .unknownTopicOrPartition, .unknownTopicId:
-            positions[asked.number].vainAnswers = 0
+            positions[asked.number].uselessResponses = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
         // The archive is unavailable.
         case .kafkaStorageError where world.profile.traffic.isArchived: return
         case .kafkaStorageError where world.bitRot != nil:
-            positions[asked.number].vainAnswers = 0
+            positions[asked.number].uselessResponses = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
-        default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(answer.errorCode)")
+        default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(response.errorCode)")
         }
-        let lacksMajority = world.readOnlyHistory.mayAnswer(place.group, askedAt: asked.askedAt)
+        let lacksMajority = world.readOnlyHistory.mayRespond(place.group, requestedAt: asked.requestedAt)
         let mayBeBehind = lacksMajority || isDeposed(node, place.group, world)
-        guard answer.highWatermark >= positions[asked.number].highWatermark || mayBeBehind else {
+        guard response.highWatermark >= positions[asked.number].highWatermark || mayBeBehind else {
             throw failure(
-                "group \(place.group) had the high watermark \(positions[asked.number].highWatermark), now \(answer.highWatermark)")
+                "group \(place.group) had the high watermark \(positions[asked.number].highWatermark), now \(response.highWatermark)")
         }
-        positions[asked.number].highWatermark = max(positions[asked.number].highWatermark, answer.highWatermark)
-        guard answer.logStartOffset >= asked.trimmed || mayBeBehind else {
-            throw failure("group \(place.group) starts at \(answer.logStartOffset), but \(asked.trimmed) was acknowledged")
+        positions[asked.number].highWatermark = max(positions[asked.number].highWatermark, response.highWatermark)
+        guard response.logStartOffset >= asked.trimmed || mayBeBehind else {
+            throw failure("group \(place.group) starts at \(response.logStartOffset), but \(asked.trimmed) was acknowledged")
         }
-        guard let records = answer.records?.buffer, records.readableBytes > 0 else { return try vain(asked, world) }
+        guard let records = response.records?.buffer, records.readableBytes > 0 else { return try vain(asked, world) }
         if lacksMajority { world.saw(.recordsWithoutMajority) }
-        let end = try model.read(records, from: asked.offset, below: answer.highWatermark)
-        positions[asked.number].vainAnswers = 0
+        let end = try model.read(records, from: asked.offset, below: response.highWatermark)
+        positions[asked.number].uselessResponses = 0
         world.saw(isFull ? .recordsOfFullFetch : .recordsOfIncrementalFetch)
         if positions[asked.number].offset == asked.offset { positions[asked.number].offset = end }
     }
@@ -202,13 +202,15 @@ final class SessionConsumer: SimulatedClient {
     }
 
     /// Counts a response without records. A session rotates through its partitions, so none may starve for many responses.
-    private func vain(_ asked: Asked, _ world: SimulatedWorld) throws(SimulationFailure) {
-        guard asked.hasMore, !world.readOnlyHistory.mayAnswer(positions[asked.number].place.group, askedAt: asked.askedAt) else { return }
+    private func vain(_ asked: Requested, _ world: SimulatedWorld) throws(SimulationFailure) {
+        guard asked.hasMore, !world.readOnlyHistory.mayRespond(positions[asked.number].place.group, requestedAt: asked.requestedAt) else {
+            return
+        }
         // Records that exist only in the archive are delayed for as long as the object store takes.
         if world.replicas(of: positions[asked.number].place.group).contains(where: { asked.offset < $0.inspector.localStart }) { return }
-        if positions[asked.number].vainAnswers == 0 { positions[asked.number].vainSince = world.queue.now }
-        positions[asked.number].vainAnswers += 1
-        guard positions[asked.number].vainAnswers > 20 + 4 * positions.count else { return }
+        if positions[asked.number].uselessResponses == 0 { positions[asked.number].vainSince = world.queue.now }
+        positions[asked.number].uselessResponses += 1
+        guard positions[asked.number].uselessResponses > 20 + 4 * positions.count else { return }
         // Behind a single address, a partition that is electing a leader has no records for some seconds.
         if world.profile.hasSingleAddress, world.queue.now - positions[asked.number].vainSince < 10_000_000_000 { return }
         throw failure("the session keeps back what group \(positions[asked.number].place.group) has at \(asked.offset)")
@@ -222,19 +224,20 @@ final class SessionConsumer: SimulatedClient {
             guard let node = cluster.leader(of: place.topic, place.partition)?.node, let link = cluster.link(to: node, world),
                 link.openCount < 5
             else { continue }
-            let (trimmed, askedAt) = (world.model(place.group).trimmed, world.queue.now)
+            let (trimmed, requestedAt) = (world.model(place.group).trimmed, world.queue.now)
             let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
             let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
             let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }
-            link.ask(request, 1...8, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-                guard let answer = answer?.topics.first?.partitions.first, answer.errorCode == .none else {
+            link.ask(request, 1...8, world) { [unowned self] (response, world) throws(SimulationFailure) in
+                guard let response = response?.topics.first?.partitions.first, response.errorCode == .none else {
                     return cluster.forgetLeader(of: place.topic, place.partition)
                 }
-                let mayBeBehind = world.readOnlyHistory.mayAnswer(place.group, askedAt: askedAt) || isDeposed(node, place.group, world)
-                guard answer.offset >= trimmed || mayBeBehind else {
-                    throw failure("group \(place.group) starts at \(answer.offset), but \(trimmed) was acknowledged")
+                let mayBeBehind =
+                    world.readOnlyHistory.mayRespond(place.group, requestedAt: requestedAt) || isDeposed(node, place.group, world)
+                guard response.offset >= trimmed || mayBeBehind else {
+                    throw failure("group \(place.group) starts at \(response.offset), but \(trimmed) was acknowledged")
                 }
-                if positions[number].isLost { positions[number].offset = answer.offset }
+                if positions[number].isLost { positions[number].offset = response.offset }
                 positions[number].isLost = false
             }
             link.flush(world)

@@ -17,7 +17,7 @@ final class TopicAdmin: SimulatedClient {
     private var topics: [AdministeredTopic] = []
     /// Names of topics whose state is unknown.
     private var abandoned: Set<String> = []
-    private var isAsking = false
+    private var isRequesting = false
     private var nextAt: Int64 = 0
     private var finishing = false
     /// The counter that makes each batch unique.
@@ -35,7 +35,7 @@ final class TopicAdmin: SimulatedClient {
         for _ in 0..<Self.topicsMax { addName() }
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -51,7 +51,7 @@ final class TopicAdmin: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...50_000_000, using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, operations < operationsMax, world.queue.now >= nextAt else { return }
+        guard !finishing, !isRequesting, operations < operationsMax, world.queue.now >= nextAt else { return }
         nextAt = world.queue.now + Int64.random(in: 0...world.profile.traffic.adminPause.nanosecondsSaturating, using: &random)
         act(on: Int.random(in: 0..<topics.count, using: &random), world)
     }
@@ -88,17 +88,17 @@ final class TopicAdmin: SimulatedClient {
         _ settle: @escaping (inout AdministeredTopic, ErrorCode, Message.Response) throws(SimulationFailure) -> Void
     ) {
         guard let link = controller(world) else { return }
-        isAsking = true
+        isRequesting = true
         operations += 1
         let name = topics[number].name
         if let exists { history.begins(name, exists: exists, at: world.queue.now) }
-        link.ask(request, versions, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            guard let answer else {
+        link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            guard let response else {
                 cluster.forgetController()
                 return abandon(number)
             }
-            guard let code = code(answer) else { throw topics[number].failure("was asked for and is not answered") }
+            guard let code = code(response) else { throw topics[number].failure("was asked for and is not answered") }
             switch code {
             case .notController:
                 cluster.forgetController()
@@ -107,7 +107,7 @@ final class TopicAdmin: SimulatedClient {
             case .requestTimedOut: abandon(number)
             default:
                 let before = topics[number]
-                try settle(&topics[number], code, answer)
+                try settle(&topics[number], code, response)
                 history.settles(
                     name, changed: (before.living == nil) != (topics[number].living == nil), at: world.queue.now)
                 note(before, topics[number], world)
@@ -144,10 +144,10 @@ final class TopicAdmin: SimulatedClient {
         topic.configs = [.with { ($0.name, $0.value) = ("message.timestamp.after.max.ms", "\(Int64.max)") }]
         if let bytesMax { topic.configs.append(.with { ($0.name, $0.value) = ("max.message.bytes", "\(bytesMax)") }) }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 2000) }
-        ask(request, 7...7, of: number, exists: true, world) { answer in
-            answer.topics.first { $0.name == name }?.errorCode
-        } _: { (known, code, answer) throws(SimulationFailure) in
-            let id = answer.topics.first?.topicId ?? .zero
+        ask(request, 7...7, of: number, exists: true, world) { response in
+            response.topics.first { $0.name == name }?.errorCode
+        } _: { (known, code, response) throws(SimulationFailure) in
+            let id = response.topics.first?.topicId ?? .zero
             try known.created(code, id: id, partitions: partitions, messageBytesMax: bytesMax ?? .max)
         }
         if topics[number].living == nil { cluster.forgetTopic(name) }
@@ -157,15 +157,15 @@ final class TopicAdmin: SimulatedClient {
     private func probe(_ number: Int, _ world: SimulatedWorld) {
         let node = Int.random(in: 0..<world.profile.nodes, using: &random)
         guard let link = cluster.link(to: node, world) else { return }
-        isAsking = true
+        isRequesting = true
         operations += 1
         let topic = CreateTopicsRequest.CreatableTopic.with {
             ($0.name, $0.numPartitions, $0.replicationFactor) = (topics[number].name, 1, Int16(world.profile.nodes))
         }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
-        link.ask(request, 1...7, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            isAsking = false
-            guard let code = answer?.topics.first?.errorCode else { return }
+        link.ask(request, 1...7, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            isRequesting = false
+            guard let code = response?.topics.first?.errorCode else { return }
             try topics[number].probed(code)
             if code != .notController { cluster.learnController(node) }
         }
@@ -218,10 +218,10 @@ final class TopicAdmin: SimulatedClient {
         let use = TopicUse(
             topic: topic, id: living.id, partition: Int32(partition), model: living.partitions[partition],
             messageBytesMax: living.messageBytesMax)
-        isAsking = true
+        isRequesting = true
         operations += 1
         let done: (SimulatedWorld, ErrorCode?) -> Void = { [unowned self] _, code in
-            isAsking = false
+            isRequesting = false
             guard let code else { return cluster.forgetLeader(of: topic.name, Int32(partition)) }
             switch code {
             case .none, .messageTooLarge: break

@@ -24,8 +24,8 @@ struct TopicUse {
         let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (partition, .bytes(batch)) }
         let topicData = ProduceRequest.TopicProduceData.with { ($0.topicId, $0.partitionData) = (id, [data]) }
         let request = ProduceRequest.with { ($0.acks, $0.timeoutMs, $0.topicData) = (-1, 3000, [topicData]) }
-        link.ask(request, 13...13, world) { (answer, world) throws(SimulationFailure) in
-            let result = answer?.responses.first?.partitionResponses.first
+        link.ask(request, 13...13, world) { (response, world) throws(SimulationFailure) in
+            let result = response?.responses.first?.partitionResponses.first
             done(world, result?.errorCode)
             guard let result else { return }
             switch (result.errorCode, tooMuch) {
@@ -47,12 +47,12 @@ struct TopicUse {
         (asked.partition, asked.fetchOffset, asked.partitionMaxBytes) = (partition, offset, 1 << 20)
         let fetchTopic = FetchRequest.FetchTopic.with { ($0.topicId, $0.partitions) = (id, [asked]) }
         let request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (0, 0, [fetchTopic]) }
-        let askedAt = world.queue.now
-        link.ask(request, 13...17, world) { (answer, world) throws(SimulationFailure) in
-            let result = answer?.responses.first?.partitions.first
+        let requestedAt = world.queue.now
+        link.ask(request, 13...17, world) { (response, world) throws(SimulationFailure) in
+            let result = response?.responses.first?.partitions.first
             guard let result, result.errorCode == .none else { return done(world, result?.errorCode) }
             let reached = try model.read(result.records?.buffer ?? ByteBuffer(), from: offset, below: result.highWatermark)
-            if reached >= end || mayBeBehind(since: askedAt, world) { return done(world, result.errorCode) }
+            if reached >= end || mayBeBehind(since: requestedAt, world) { return done(world, result.errorCode) }
             guard reached > offset else { throw topic.failure("is read up to \(reached), but \(end) was acknowledged") }
             fetch(from: reached, upTo: end, link, world, done)
             link.flush(world)
@@ -60,11 +60,11 @@ struct TopicUse {
     }
 
     /// Whether a replica that serves reads without a majority may have responded. It can lack acknowledged records.
-    private func mayBeBehind(since askedAt: Int64, _ world: SimulatedWorld) -> Bool {
+    private func mayBeBehind(since requestedAt: Int64, _ world: SimulatedWorld) -> Bool {
         let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.gateway.controller?.image }
         return images.contains { image in
             guard let record = image.topics[topic.name], record.id == id, partition < record.partitions.count else { return false }
-            return world.readOnlyHistory.mayAnswer(record.partitions[Int(partition)].group, askedAt: askedAt)
+            return world.readOnlyHistory.mayRespond(record.partitions[Int(partition)].group, requestedAt: requestedAt)
         }
     }
 
@@ -74,8 +74,8 @@ struct TopicUse {
         let asked = DeleteRecordsRequest.DeleteRecordsPartition.with { ($0.partitionIndex, $0.offset) = (partition, offset) }
         let deleteTopic = DeleteRecordsRequest.DeleteRecordsTopic.with { ($0.name, $0.partitions) = (topic.name, [asked]) }
         let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([deleteTopic], 3000) }
-        link.ask(request, 0...2, world) { (answer, world) throws(SimulationFailure) in
-            let result = answer?.topics.first?.partitions.first
+        link.ask(request, 0...2, world) { (response, world) throws(SimulationFailure) in
+            let result = response?.topics.first?.partitions.first
             done(world, result?.errorCode)
             guard let result, result.errorCode == .none else { return }
             if result.lowWatermark < offset { throw topic.failure("starts at \(result.lowWatermark) though \(offset) was asked") }

@@ -12,7 +12,7 @@ final class TopicWatcher: SimulatedClient {
     private let node: Int
     private var random: SeededRandom
     private let cluster: ClusterLinks
-    private var isAsking = false
+    private var isRequesting = false
     private var finishing = false
 
     init(index: Int, node: Int, nodes: Int, random: SeededRandom) {
@@ -22,7 +22,7 @@ final class TopicWatcher: SimulatedClient {
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
-    var isIdle: Bool { !isAsking }
+    var isIdle: Bool { !isRequesting }
     var answers: Int { cluster.answers }
 
     func finish() { finishing = true }
@@ -32,22 +32,22 @@ final class TopicWatcher: SimulatedClient {
         let pause = max(1, world.profile.traffic.adminPause.nanosecondsSaturating)
         defer { world.wake(index, after: Int64.random(in: 1...pause, using: &random)) }
         cluster.step(world, mayHangUp: !finishing)
-        guard !finishing, !isAsking, let name = world.topicHistory.names.randomElement(using: &random),
+        guard !finishing, !isRequesting, let name = world.topicHistory.names.randomElement(using: &random),
             let link = cluster.link(to: node, world)
         else { return }
         ask(name, link, world)
     }
 
     private func ask(_ name: String, _ link: ClientLink, _ world: SimulatedWorld) {
-        isAsking = true
+        isRequesting = true
         let invoked = world.queue.now
         let topic = CreateTopicsRequest.CreatableTopic.with {
             ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, Int16(world.profile.nodes))
         }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
-        link.ask(request, 1...7, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            isAsking = false
-            guard let code = answer?.topics.first?.errorCode else { return }
+        link.ask(request, 1...7, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            isRequesting = false
+            guard let code = response?.topics.first?.errorCode else { return }
             switch code {
             case .none, .topicAlreadyExists:
                 try world.topicHistory.told(name, exists: code == .topicAlreadyExists, by: node, invoked: invoked)

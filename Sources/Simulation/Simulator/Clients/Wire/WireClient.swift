@@ -57,9 +57,9 @@ final class WireClient: SimulatedClient {
 
     private func ask(_ world: SimulatedWorld) {
         switch Int.random(in: 0..<20, using: &random) {
-        case 0: askVersions(world)
+        case 0: requestVersions(world)
         case 1...2: askMetadata(world)
-        case 3...4: askEnd(world)
+        case 3...4: requestEnd(world)
         case 5 where deletes: deleteRecords(world)
         case 5...10: produce(world)
         case 11: produceTooMuch(world)
@@ -67,20 +67,20 @@ final class WireClient: SimulatedClient {
         }
     }
 
-    private func askVersions(_ world: SimulatedWorld) {
+    private func requestVersions(_ world: SimulatedWorld) {
         let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("simulated", "1.0") }
-        link.ask(request, 0...4, world) { [index] (answer, _) throws(SimulationFailure) in
-            guard let answer else { return }
-            if answer.errorCode != .none || answer.apiKeys.isEmpty {
-                throw SimulationFailure(.safety, "client \(index): ApiVersions answers \(answer.errorCode)")
+        link.ask(request, 0...4, world) { [index] (response, _) throws(SimulationFailure) in
+            guard let response else { return }
+            if response.errorCode != .none || response.apiKeys.isEmpty {
+                throw SimulationFailure(.safety, "client \(index): ApiVersions answers \(response.errorCode)")
             }
         }
     }
 
     private func askMetadata(_ world: SimulatedWorld) {
         let wanted = MetadataRequest.MetadataRequestTopic.with { $0.name = place.topic }
-        link.ask(MetadataRequest.with { $0.topics = [wanted] }, 7...12, world) { [unowned self] (answer, _) throws(SimulationFailure) in
-            for topic in answer?.topics ?? [] where topic.name == place.topic {
+        link.ask(MetadataRequest.with { $0.topics = [wanted] }, 7...12, world) { [unowned self] (response, _) throws(SimulationFailure) in
+            for topic in response?.topics ?? [] where topic.name == place.topic {
                 for known in topic.partitions
                 where known.partitionIndex == place.partition && known.leaderId > 0 && known.errorCode == .none {
                     leader.learn(node: NodeID(known.leaderId), epoch: known.leaderEpoch)
@@ -89,16 +89,18 @@ final class WireClient: SimulatedClient {
         }
     }
 
-    private func askEnd(_ world: SimulatedWorld) {
+    private func requestEnd(_ world: SimulatedWorld) {
         var asked = ListOffsetsRequest.ListOffsetsPartition()
         (asked.partitionIndex, asked.timestamp, asked.currentLeaderEpoch) = (place.partition, -1, leader.epoch)
         let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [asked]) }
         let end = world.model(place.group).acknowledgedEnd
         let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }
-        link.ask(request, 4...7, world) { [group = place.group] (answer, _) throws(SimulationFailure) in
-            guard let answer = answer?.topics.first?.partitions.first, answer.errorCode == .none, answer.offset < end else { return }
+        link.ask(request, 4...7, world) { [group = place.group] (response, _) throws(SimulationFailure) in
+            guard let response = response?.topics.first?.partitions.first, response.errorCode == .none, response.offset < end else {
+                return
+            }
             throw SimulationFailure(
-                .safety, "group \(group): ListOffsets says the end is \(answer.offset), but \(end) was acknowledged before")
+                .safety, "group \(group): ListOffsets says the end is \(response.offset), but \(end) was acknowledged before")
         }
     }
 
@@ -109,16 +111,16 @@ final class WireClient: SimulatedClient {
         let partition = DeleteRecordsRequest.DeleteRecordsPartition.with { ($0.partitionIndex, $0.offset) = (place.partition, offset) }
         let topic = DeleteRecordsRequest.DeleteRecordsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
         let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 3000) }
-        link.ask(request, 0...2, world) { [group = place.group] (answer, world) throws(SimulationFailure) in
-            guard let answer = answer?.topics.first?.partitions.first else { return }
-            switch answer.errorCode {
+        link.ask(request, 0...2, world) { [group = place.group] (response, world) throws(SimulationFailure) in
+            guard let response = response?.topics.first?.partitions.first else { return }
+            switch response.errorCode {
             case .none:
-                guard answer.lowWatermark >= offset else {
+                guard response.lowWatermark >= offset else {
                     throw SimulationFailure(
                         .safety,
-                        "group \(group): records below \(offset) are deleted, it says, and the log starts at \(answer.lowWatermark)")
+                        "group \(group): records below \(offset) are deleted, it says, and the log starts at \(response.lowWatermark)")
                 }
-                world.model(group).trimAcknowledged(answer.lowWatermark)
+                world.model(group).trimAcknowledged(response.lowWatermark)
                 world.saw(.recordsDeleted)
             case .kafkaStorageError:
                 throw SimulationFailure(.safety, "group \(group): DeleteRecords is refused, which is what gives space back")
@@ -134,16 +136,16 @@ final class WireClient: SimulatedClient {
         let fits = batch.readableBytes <= place.messageBytesMax
         let hash = PartitionModel.hash(batch)
         if fits { world.model(place.group).produced(hash, by: -1, sequence: -1, count: count, isSentOnce: true) }
-        send(batch, world) { [unowned self, place] (answer, world) throws(SimulationFailure) in
-            switch answer.errorCode {
+        send(batch, world) { [unowned self, place] (response, world) throws(SimulationFailure) in
+            switch response.errorCode {
             case .none where fits:
-                try world.model(place.group).acknowledged(hash, at: answer.baseOffset, count: count)
-                guard answer.baseOffset > lastAcknowledged else {
+                try world.model(place.group).acknowledged(hash, at: response.baseOffset, count: count)
+                guard response.baseOffset > lastAcknowledged else {
                     throw SimulationFailure(
                         .safety,
-                        "group \(place.group): client \(index)'s batch at \(lastAcknowledged) precedes its next at \(answer.baseOffset)")
+                        "group \(place.group): client \(index)'s batch at \(lastAcknowledged) precedes its next at \(response.baseOffset)")
                 }
-                lastAcknowledged = answer.baseOffset
+                lastAcknowledged = response.baseOffset
             case .none: throw SimulationFailure(.safety, "group \(place.group): a batch of more than \(place.messageBytesMax) is taken")
             case .messageTooLarge where fits:
                 throw SimulationFailure(.safety, "group \(place.group): a batch of \(batch.readableBytes) is too large, it says")
@@ -157,9 +159,9 @@ final class WireClient: SimulatedClient {
     private func produceTooMuch(_ world: SimulatedWorld) {
         guard place.messageBytesMax < 10_000 else { return produce(world) }
         let batch = batch(1, value: ByteBuffer(repeating: 7, count: place.messageBytesMax), world)
-        send(batch, world) { [place] (answer, world) throws(SimulationFailure) in
-            if answer.errorCode == .messageTooLarge { world.saw(.batchTooLarge) }
-            guard answer.errorCode == .none else { return }
+        send(batch, world) { [place] (response, world) throws(SimulationFailure) in
+            if response.errorCode == .messageTooLarge { world.saw(.batchTooLarge) }
+            guard response.errorCode == .none else { return }
             throw SimulationFailure(.safety, "group \(place.group): a batch of \(batch.readableBytes) is taken, beyond the topic's limit")
         }
     }
@@ -172,13 +174,13 @@ final class WireClient: SimulatedClient {
         let topic = ProduceRequest.TopicProduceData.with { ($0.name, $0.partitionData) = (place.topic, [data]) }
         let request = ProduceRequest.with { ($0.acks, $0.timeoutMs, $0.topicData) = (-1, 3000, [topic]) }
         let before = world.committed(place.group).electionCount
-        link.ask(request, 3...12, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            guard let answer = answer?.responses.first?.partitionResponses.first else { return }
+        link.ask(request, 3...12, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            guard let response = response?.responses.first?.partitionResponses.first else { return }
             // Version 3 reports a full disk as NOT_LEADER_OR_FOLLOWER.
-            let code = answer.errorCode == .notLeaderOrFollower && link.lastResponseVersion == 3 ? .kafkaStorageError : answer.errorCode
+            let code = response.errorCode == .notLeaderOrFollower && link.lastResponseVersion == 3 ? .kafkaStorageError : response.errorCode
             let elections = (before, world.committed(place.group).electionCount)
             try order.note(code, elections: elections, isForwarded: world.profile.hasSingleAddress)
-            try check(answer, world)
+            try check(response, world)
         }
     }
 
@@ -208,11 +210,11 @@ final class WireClient: SimulatedClient {
         request.minBytes = Int32.random(in: 0...2, using: &random)
         request.maxBytes = 1 << 20
         request.topics = [topic]
-        link.ask(request, 9...12, world) { [unowned self] (answer, world) throws(SimulationFailure) in
-            guard let answer = answer?.responses.first?.partitions.first else { return }
-            if answer.errorCode == .offsetOutOfRange { position = world.model(place.group).trimmed }
-            guard answer.errorCode == .none, let records = answer.records?.buffer else { return }
-            let end = try world.model(place.group).read(records, from: asked, below: answer.highWatermark)
+        link.ask(request, 9...12, world) { [unowned self] (response, world) throws(SimulationFailure) in
+            guard let response = response?.responses.first?.partitions.first else { return }
+            if response.errorCode == .offsetOutOfRange { position = world.model(place.group).trimmed }
+            guard response.errorCode == .none, let records = response.records?.buffer else { return }
+            let end = try world.model(place.group).read(records, from: asked, below: response.highWatermark)
             if position == asked { position = end }
         }
     }

@@ -90,11 +90,11 @@ extension MemberLiveness {
             rebalancer.remove([(member, RebalanceCause(.disconnected, of: member))], from: group, answering: .unknownMemberId, &decision)
             return
         }
-        member.answerHeartbeat(.none, &decision)
+        member.respondToHeartbeat(.none, &decision)
         guard member.loss?.isInconclusive == false else { return }
         // A client with a request in flight retries it at once.
-        let isAsking = member.join != nil || member.sync != nil
-        let assumed = isGone || isAsking ? state.limits.heartbeatIntervalAssumed : nil
+        let isRequesting = member.join != nil || member.sync != nil
+        let assumed = isGone || isRequesting ? state.limits.heartbeatIntervalAssumed : nil
         let due = member.heartbeatDue(lostAt: isGone ? nil : closedAt, assuming: assumed)
         let grace = max(state.limits.disconnectGrace, isGone ? .zero : state.limits.reconnectWait)
         let silentUntil = due.map { max(closedAt + grace, $0 + state.limits.disconnectReturn) }

@@ -56,7 +56,7 @@ package final class MemberLiveness {
         if heartbeat.until > decision.now {
             table.deadlines.armHold(of: member, until: heartbeat.until, in: group)
         } else {
-            member.answerHeartbeat(.none, &decision)
+            member.respondToHeartbeat(.none, &decision)
         }
     }
 

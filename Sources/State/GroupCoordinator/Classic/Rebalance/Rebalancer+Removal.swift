@@ -39,9 +39,9 @@ extension Rebalancer {
         group.remove(member)
         table.deadlines.forget(member.sessionArmedAt)
         table.deadlines.forget(member.holdArmedAt)
-        if let join { decision.answer(join.reply, .failed(error, member: member.id)) }
-        if let sync { decision.answer(sync.reply, .failed(error)) }
-        member.answerHeartbeat(error, &decision)
+        if let join { decision.respond(join.reply, .failed(error, member: member.id)) }
+        if let sync { decision.respond(sync.reply, .failed(error)) }
+        member.respondToHeartbeat(error, &decision)
     }
 
     func logRemoval(of members: [LiveMember], from group: LiveGroup, _ decision: inout GroupDecision) {

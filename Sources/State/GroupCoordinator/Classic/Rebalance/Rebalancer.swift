@@ -31,8 +31,8 @@ final class Rebalancer {
         }
         for member in group.inOrder {
             group.setAwaitsSync(false, of: member)
-            if let sync = member.takeSync() { decision.answer(sync.reply, .failed(.rebalanceInProgress)) }
-            member.answerHeartbeat(.rebalanceInProgress, &decision)
+            if let sync = member.takeSync() { decision.respond(sync.reply, .failed(.rebalanceInProgress)) }
+            member.respondToHeartbeat(.rebalanceInProgress, &decision)
             endPatience(with: member, in: group, at: now)
         }
         var draft = RebalanceDraft(begunAt: decision.wallTime, begun: now)
@@ -125,7 +125,7 @@ final class Rebalancer {
                 member.heard(at: now)
                 table.deadlines.armSession(of: member, in: group)
             }
-            decision.answer(join.reply, group.joinResponse(to: member))
+            decision.respond(join.reply, group.joinResponse(to: member))
         }
         group.phase = .completing(LivePhase.Syncing(since: now, deadline: now + group.rebalanceTimeout))
         table.deadlines.armPhase(of: group)

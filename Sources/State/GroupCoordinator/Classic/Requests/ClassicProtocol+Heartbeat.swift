@@ -14,34 +14,34 @@ extension ClassicProtocol {
         _ decision: inout GroupDecision
     ) {
         if request.groupId.isEmpty {
-            decision.answer(reply, HeartbeatResponse(.invalidGroupId))
+            decision.respond(reply, HeartbeatResponse(.invalidGroupId))
             return
         }
         guard let group = table.live[request.groupId] else {
-            decision.answer(reply, HeartbeatResponse(table.refusal(forAbsent: request.groupId)))
+            decision.respond(reply, HeartbeatResponse(table.refusal(forAbsent: request.groupId)))
             return
         }
         if let error = table.memberRefusal(request.memberId, instance: request.groupInstanceId, in: group) {
-            decision.answer(reply, HeartbeatResponse(error))
+            decision.respond(reply, HeartbeatResponse(error))
             return
         }
         guard request.generationId == group.generation || state.mutant == .skipGenerationFence, let member = group.members[request.memberId]
         else {
-            decision.answer(reply, HeartbeatResponse(.illegalGeneration))
+            decision.respond(reply, HeartbeatResponse(.illegalGeneration))
             return
         }
         member.touch(from: client, for: .working, at: decision.now)
-        member.answerHeartbeat(.none, &decision)
+        member.respondToHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
         switch group.phase {
         case .empty, .preparing:
             group.latestLoss?.noteRejoin(ofMemberConnectedAt: client.connectedAt)
-            decision.answerHeartbeat(reply, .rebalanceInProgress)
-        case .completing: decision.answerHeartbeat(reply, .none)
+            decision.respondToHeartbeat(reply, .rebalanceInProgress)
+        case .completing: decision.respondToHeartbeat(reply, .none)
         case .stable:
             let hold = Self.hold(atMost: holdFor, interval: member.heartbeatInterval, session: member.sessionTimeout, state.limits)
             guard let hold else {
-                decision.answerHeartbeat(reply, .none)
+                decision.respondToHeartbeat(reply, .none)
                 return
             }
             let until = decision.now + hold
@@ -53,7 +53,7 @@ extension ClassicProtocol {
     /// Responds to the member's held heartbeat now, because another request has arrived on its connection.
     package func releaseHeartbeat(of member: String, in group: String, _ decision: inout GroupDecision) {
         guard let member = table.live[group]?.members[member] else { return }
-        member.answerHeartbeat(.none, &decision)
+        member.respondToHeartbeat(.none, &decision)
     }
 
     /// - Parameter interval: the time between the member's last heartbeats; nil if it is not known.

@@ -17,7 +17,7 @@ extension ClassicProtocol {
         _ decision: inout GroupDecision
     ) {
         if let error = admission.refusal(of: request) {
-            decision.answer(reply, .failed(error, member: request.memberId))
+            decision.respond(reply, .failed(error, member: request.memberId))
             return
         }
         let group = table.live[request.groupId] ?? LiveGroup(request.groupId)
@@ -30,8 +30,8 @@ extension ClassicProtocol {
         }
         if let error = admission.refusal(of: join, by: group) {
             // As in Kafka, the response has no member id if the group is full.
-            let tellsID = error != .groupMaxSizeReached
-            decision.answer(reply, .failed(error, member: tellsID ? join.memberID : ""))
+            let returnsID = error != .groupMaxSizeReached
+            decision.respond(reply, .failed(error, member: returnsID ? join.memberID : ""))
             return
         }
         if join.memberID.isEmpty {
@@ -41,7 +41,7 @@ extension ClassicProtocol {
             table.deadlines.forgetPending()
             addMember(id: join.memberID, join, to: group, &decision)
         } else if let error = table.memberRefusal(join.memberID, instance: request.groupInstanceId, in: group) {
-            decision.answer(reply, .failed(error, member: join.memberID))
+            decision.respond(reply, .failed(error, member: join.memberID))
         } else if let member = group.members[join.memberID] {
             rejoin(member, join, group, &decision)
         }
@@ -64,7 +64,7 @@ extension ClassicProtocol {
     /// Responds with MEMBER_ID_REQUIRED, so that a client that times out and retries does not become two members (KIP-394).
     private func requireID(_ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         guard group.pending.count < state.limits.pendingMembersMax else {
-            decision.answer(join.reply, .failed(.coordinatorNotAvailable, member: ""))
+            decision.respond(join.reply, .failed(.coordinatorNotAvailable, member: ""))
             return
         }
         let id = makeMemberID(join.client.clientID)
@@ -74,7 +74,7 @@ extension ClassicProtocol {
             PendingMember(clientID: join.client.clientID, connection: join.client.connection, expiresAt: decision.now + session), id: id)
         table.keep(group)
         table.deadlines.arm(pending: id, of: group, at: awaitedUntil)
-        decision.answer(join.reply, .failed(.memberIdRequired, member: id))
+        decision.respond(join.reply, .failed(.memberIdRequired, member: id))
     }
 
     private func addMember(id: String, _ join: JoinAttempt, to group: LiveGroup, _ decision: inout GroupDecision) {
@@ -119,7 +119,7 @@ extension ClassicProtocol {
             return
         case .completing where !changes, .stable where !changes && member.id != group.leader:
             table.deadlines.armSession(of: member, in: group)
-            decision.answer(join.reply, group.joinResponse(to: member))
+            decision.respond(join.reply, group.joinResponse(to: member))
             return
         case .completing, .stable:
             cause = RebalanceCause(member.id == group.leader ? .leaderRejoined : .metadataChanged, of: member, reason: join.request.reason)
@@ -137,7 +137,7 @@ extension ClassicProtocol {
         member.info.rebalanceTimeoutMilliseconds = join.request.rebalanceTimeoutMs
         member.touch(from: join.client, for: .joining, at: decision.now)
         // The member already has a parked JoinGroup. Fail that one, so that no request is left without a response.
-        if let older = group.takeJoin(of: member) { decision.answer(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
+        if let older = group.takeJoin(of: member) { decision.respond(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
         group.park(join.parked(at: decision.now), of: member)
         table.deadlines.armSession(of: member, in: group)
         joinedLast(member, group)

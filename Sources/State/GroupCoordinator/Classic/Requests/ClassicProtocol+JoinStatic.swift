@@ -56,6 +56,6 @@ extension ClassicProtocol {
             response.leader = formerLeader
             response.members = []
         }
-        decision.answer(join.reply, response)
+        decision.respond(join.reply, response)
     }
 }

@@ -12,7 +12,7 @@ extension ClassicProtocol {
         _ request: LeaveGroupRequest, version: Int16, from client: GroupClient, reply: @escaping Reply<LeaveGroupResponse>,
         _ decision: inout GroupDecision
     ) {
-        if request.groupId.isEmpty { return decision.answer(reply, .with { $0.errorCode = .invalidGroupId }) }
+        if request.groupId.isEmpty { return decision.respond(reply, .with { $0.errorCode = .invalidGroupId }) }
         var leavers: [(LiveMember, RebalanceCause)] = []
         let group = table.live[request.groupId]
         let response = LeaveGroupResponse(to: request, version: version) { identity in
@@ -24,7 +24,7 @@ extension ClassicProtocol {
             rebalancer.completeIfReady(group, &decision)
             table.forgetIfIdle(group)
         }
-        decision.answer(reply, response)
+        decision.respond(reply, response)
     }
 
     private func takeLeave(

@@ -14,28 +14,28 @@ extension ClassicProtocol {
         _ decision: inout GroupDecision
     ) {
         if let error = refusal(of: request, version: version) {
-            decision.answer(reply, .failed(error))
+            decision.respond(reply, .failed(error))
             return
         }
         guard let group = table.live[request.groupId], let member = group.members[request.memberId] else {
-            decision.answer(reply, .failed(.unknownMemberId))
+            decision.respond(reply, .failed(.unknownMemberId))
             return
         }
         member.touch(from: client, for: .joining, at: decision.now)
         switch group.phase {
-        case .empty, .preparing: decision.answer(reply, .failed(.rebalanceInProgress))
+        case .empty, .preparing: decision.respond(reply, .failed(.rebalanceInProgress))
         case .completing where member.id == group.leader && !hasRoom(for: request, from: client):
-            decision.answer(reply, .failed(.policyViolation))
+            decision.respond(reply, .failed(.policyViolation))
         case .completing(let syncing):
             group.setAwaitsSync(false, of: member)
             // The member already has a parked SyncGroup. Fail that one, so that no request is left without a response.
-            if let older = member.takeSync() { decision.answer(older.reply, .failed(.rebalanceInProgress)) }
+            if let older = member.takeSync() { decision.respond(older.reply, .failed(.rebalanceInProgress)) }
             member.sync = ParkedSync(reply: reply)
             if member.id == group.leader { assign(request, group, syncing, &decision) }
         case .stable:
             group.setAwaitsSync(false, of: member)
             let assignment = member.imageID.flatMap { table.logged(group.name)?.members[$0]?.assignment } ?? []
-            decision.answer(reply, syncResponse(assignment, of: group))
+            decision.respond(reply, syncResponse(assignment, of: group))
         }
     }
 
@@ -70,7 +70,7 @@ extension ClassicProtocol {
         for member in group.inOrder {
             guard let sync = member.takeSync() else { continue }
             if member.absence == nil { member.heard(at: decision.now) }
-            decision.answer(sync.reply, syncResponse(byMember[member.id] ?? [], of: group))
+            decision.respond(sync.reply, syncResponse(byMember[member.id] ?? [], of: group))
         }
     }
 

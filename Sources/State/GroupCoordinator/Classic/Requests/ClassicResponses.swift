@@ -16,8 +16,8 @@ extension LiveMember {
     }
 
     /// Responds to the member's held heartbeat, if it has one.
-    func answerHeartbeat(_ error: ErrorCode, _ decision: inout GroupDecision) {
-        if let held = takeHeartbeat() { decision.answerHeartbeat(held.reply, error) }
+    func respondToHeartbeat(_ error: ErrorCode, _ decision: inout GroupDecision) {
+        if let held = takeHeartbeat() { decision.respondToHeartbeat(held.reply, error) }
     }
 }
 
@@ -25,10 +25,10 @@ extension Decision where Record == GroupRecord {
     /// A successful heartbeat changes nothing for the member, so one from a deposed coordinator is no worse than one that the network
     /// delayed. Confirming it would keep the Raft groups of idle consumer groups awake. REBALANCE_IN_PROGRESS only causes a JoinGroup,
     /// which is confirmed or logged, and confirming it would add a round trip to every rebalance.
-    mutating func answerHeartbeat(_ reply: @escaping Reply<HeartbeatResponse>, _ error: ErrorCode) {
+    mutating func respondToHeartbeat(_ reply: @escaping Reply<HeartbeatResponse>, _ error: ErrorCode) {
         let response = HeartbeatResponse(error)
         let isHarmless = error.isNone || error == .rebalanceInProgress
-        if isHarmless { answerUnconfirmed(reply, response) } else { answer(reply, response) }
+        if isHarmless { answerUnconfirmed(reply, response) } else { respond(reply, response) }
     }
 }
 

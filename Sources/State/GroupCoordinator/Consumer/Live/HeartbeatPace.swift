@@ -25,7 +25,7 @@ struct HeartbeatPace {
     /// The interval for the next response.
     private(set) var interval = Duration.zero
     /// The interval in the last response; nil if this coordinator has sent none.
-    private(set) var told: Duration?
+    private(set) var advertised: Duration?
 
     /// - Parameters:
     ///   - isReconnected: the member's last heartbeat came on another connection.
@@ -37,7 +37,7 @@ struct HeartbeatPace {
         self.holding = holding
         if let until = backoff?.until, until <= now { backoff = nil }
         // The last response may have been lost.
-        if isReconnected { told = nil }
+        if isReconnected { advertised = nil }
         if isReconnected, holding == .timesOut {
             backoff = (min((backoff?.doublings ?? 0) + 1, Self.backoffMax), now + Self.backoffRemembered)
         }
@@ -58,8 +58,8 @@ struct HeartbeatPace {
     var delaysGains: Bool { holding == .timesOut }
 
     /// The interval for a response, in milliseconds.
-    mutating func tell() -> Int32 {
-        told = interval
+    mutating func advertise() -> Int32 {
+        advertised = interval
         return Int32(clamping: max(1, interval.milliseconds))
     }
 
@@ -69,8 +69,8 @@ struct HeartbeatPace {
     ///   - isAssigning: the joining member is about to get a target. Any client can wait a moment for its first assignment.
     func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
         // The client may know any interval from another coordinator, whose settings can differ. It must first learn the present one.
-        if holding == .timesOut, told == nil, !isJoin { return nil }
-        let known = min(told ?? limits.heartbeatPause * 3, interval)
+        if holding == .timesOut, advertised == nil, !isJoin { return nil }
+        let known = min(advertised ?? limits.heartbeatPause * 3, interval)
         let hold: Duration =
             switch holding {
             case .timesOut: known / 3 * 2

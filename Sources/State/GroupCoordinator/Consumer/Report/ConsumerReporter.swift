@@ -101,7 +101,7 @@ struct ConsumerReporter {
                 sessionLeftMs: (live.expiry.at - now).milliseconds,
                 sessionTimeoutMs: Int32(clamping: table.sessionTimeout(of: member.info, in: group).milliseconds),
                 rebalanceTimeoutMs: member.info.rebalanceTimeoutMilliseconds,
-                heartbeatMs: (live.pace.told ?? live.classicHeartbeat?.interval)?.milliseconds,
+                heartbeatMs: (live.pace.advertised ?? live.classicHeartbeat?.interval)?.milliseconds,
                 disconnectedMs: live.absence.map { (now - $0.since).milliseconds },
                 assignment: byName(member.progress.holdings.map(\.item)),
                 epoch: member.isAway ? HeartbeatContents.awayEpoch : member.progress.epoch, target: byName(member.target))

@@ -137,7 +137,7 @@ struct ClassicMemberBridge {
         do throws(MemberRefusal) {
             member = try classicMember(request.memberId, instance: request.groupInstanceId, generation: request.generationId, in: group)
         } catch {
-            return decision.answer(reply, HeartbeatResponse(error.code))
+            return decision.respond(reply, HeartbeatResponse(error.code))
         }
         let now = decision.now
         // After a rebalance the time since the last heartbeat says nothing about the interval.
@@ -156,11 +156,11 @@ struct ClassicMemberBridge {
         if reconciler.hasStep(for: logged, in: group) {
             if member.rebalanceDeadline == nil { member.rebalanceDeadline = (decision.now + logged.info.rebalanceTimeout, .notRejoined) }
             table.armExpiry(of: member, in: group)
-            decision.answerHeartbeat(heartbeat.reply, .rebalanceInProgress)
+            decision.respondToHeartbeat(heartbeat.reply, .rebalanceInProgress)
         } else if heartbeat.until > decision.now {
             table.hold(.classic(heartbeat), of: member, in: group, until: heartbeat.until)
         } else {
-            decision.answerHeartbeat(heartbeat.reply, .none)
+            decision.respondToHeartbeat(heartbeat.reply, .none)
         }
     }
 

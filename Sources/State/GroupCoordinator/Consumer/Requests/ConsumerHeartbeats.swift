@@ -32,14 +32,14 @@ package final class ConsumerHeartbeats {
             let contents = try HeartbeatContents(request, version: version, state.catalog.settings, state.limits)
             if request.memberEpoch < 0 {
                 try leave(request, &decision)
-                return decision.answer(reply, .with { ($0.memberId, $0.memberEpoch) = (request.memberId, request.memberEpoch) })
+                return decision.respond(reply, .with { ($0.memberId, $0.memberEpoch) = (request.memberId, request.memberEpoch) })
             }
             let (group, member) =
                 request.memberEpoch == 0 ? try join(contents, from: client, &decision) : try update(contents, from: client, &decision)
             // Without a member id, a client that retries its join would become a second member.
             serve(contents, of: member, in: group, from: client, mayHold: mayHold && !request.memberId.isEmpty, reply: reply, &decision)
         } catch {
-            decision.answer(reply, .failed(error))
+            decision.respond(reply, .failed(error))
         }
     }
 
@@ -203,7 +203,7 @@ package final class ConsumerHeartbeats {
     func release(_ member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         switch group.takeHeartbeat(of: member) {
         case .consumer(let open): respond(to: open, of: member, in: group, isChanged: false, &decision)
-        case .classic(let parked): decision.answerHeartbeat(parked.reply, .none)
+        case .classic(let parked): decision.respondToHeartbeat(parked.reply, .none)
         case nil: break
         }
     }
@@ -265,7 +265,7 @@ package final class ConsumerHeartbeats {
     ) {
         let progress = group.logged(member).progress
         var response = ConsumerGroupHeartbeatResponse()
-        (response.memberId, response.memberEpoch, response.heartbeatIntervalMs) = (member.id, progress.epoch, member.pace.tell())
+        (response.memberId, response.memberEpoch, response.heartbeatIntervalMs) = (member.id, progress.epoch, member.pace.advertise())
         if isChanged || open.wantsAssignment {
             var assignment = ConsumerGroupHeartbeatResponse.Assignment()
             assignment.topicPartitions = progress.assigned.map(\.item).byTopic.map { run in
@@ -275,6 +275,6 @@ package final class ConsumerHeartbeats {
         }
         // A response that changes nothing does no harm when it comes from a deposed coordinator.
         let isHarmless = response.assignment == nil && progress.epoch == open.epoch
-        if isHarmless { decision.answerUnconfirmed(open.reply, response) } else { decision.answer(open.reply, response) }
+        if isHarmless { decision.answerUnconfirmed(open.reply, response) } else { decision.respond(open.reply, response) }
     }
 }

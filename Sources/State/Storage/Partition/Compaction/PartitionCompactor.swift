@@ -138,7 +138,7 @@ package final class PartitionCompactor {
     }
 
     private func run(_ job: CleaningJob, at now: WallTime, done: @escaping () -> Void) {
-        partition.replica.offCore(on: partition.environment.cleaningLane) {
+        partition.replica.runOnWorker(on: partition.environment.cleaningLane) {
             job.run()
         } done: { [self] result in
             guard !partition.isRemoved else { return done() }

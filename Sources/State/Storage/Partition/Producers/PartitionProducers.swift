@@ -13,7 +13,7 @@ package final class PartitionProducers {
 
     private let partition: PartitionState
     private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
-    private var refusedBeginnings = RefusedBeginnings()
+    private var refusedBeginnings = RejectedFirstBatches()
 
     init(_ partition: PartitionState) { self.partition = partition }
 

@@ -200,7 +200,7 @@ package struct PartitionRetention {
         guard !partition.replica.isFetchingSnapshot, deletedPrefix != nil,
             let job = log.beginErasure(below: partition.logStart, freeBytesMin: freeBytesMin)
         else { return false }
-        partition.replica.offCore(on: partition.environment.cleaningLane) {
+        partition.replica.runOnWorker(on: partition.environment.cleaningLane) {
             job.run()
         } done: { result in
             guard !partition.isRemoved else { return done(.success(nil)) }

@@ -32,7 +32,7 @@ final class AbortIndexLookup {
         if let latest, latest.path == file.path, file.isServed(by: latest.index, markersBelow: limit) {
             return done(.success(latest.index))
         }
-        offCore(for: file.path) { () throws(RecordLogError) in
+        runOnWorker(for: file.path) { () throws(RecordLogError) in
             try file.load(markersBelow: limit)
         } done: { [self] loaded in
             switch loaded {
@@ -47,7 +47,7 @@ final class AbortIndexLookup {
 
     /// The index of a downloaded object.
     func find(in copy: ColdSegment, done: @escaping (Lookup) -> Void) {
-        offCore(for: partition.directory) { () throws(RecordLogError) in
+        runOnWorker(for: partition.directory) { () throws(RecordLogError) in
             try copy.abortIndex()
         } done: { [cold = partition.cold] result in
             if case .failure(let error) = result { cold.dropCopy(damagedBy: error) }
@@ -100,7 +100,7 @@ final class AbortIndexLookup {
     }
 
     private func run(_ build: AbortIndexBuild, for file: AbortIndexFile) {
-        offCore(for: file.path) { () throws(RecordLogError) -> (AbortIndexBuild, AbortIndex?) in
+        runOnWorker(for: file.path) { () throws(RecordLogError) -> (AbortIndexBuild, AbortIndex?) in
             var build = build
             let index = try build.step()
             return (build, index)
@@ -118,7 +118,7 @@ final class AbortIndexLookup {
 
     private func save(rebuilt index: AbortIndex, to file: AbortIndexFile) {
         let environment = partition.environment
-        offCore(on: environment.backgroundLane, for: file.path) {
+        runOnWorker(on: environment.backgroundLane, for: file.path) {
             _ = file.save(index, loggingFailureTo: environment)
         } done: { [self] ended in
             latest = (file.path, index)
@@ -131,12 +131,12 @@ final class AbortIndexLookup {
     }
 
     /// Runs blocking work on a worker thread. It fails if the partition is removed before or meanwhile.
-    private func offCore<Value: Sendable>(
+    private func runOnWorker<Value: Sendable>(
         on lane: (any Lane)? = nil, for path: String, _ work: @escaping @Sendable () throws(RecordLogError) -> Value,
         done: @escaping (Result<Value, RecordLogError>) -> Void
     ) {
         guard !partition.isRemoved else { return done(.failure(Self.gone(path))) }
-        partition.replica.offCore(on: lane) {
+        partition.replica.runOnWorker(on: lane) {
             Result(catching: work)
         } done: { [partition] result in
             done(partition.isRemoved ? .failure(Self.gone(path)) : result)

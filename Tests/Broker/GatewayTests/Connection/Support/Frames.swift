@@ -21,7 +21,7 @@ enum Frames {
     }
 
     /// An answer frame that carries only a correlation id and `bytes` bytes behind it.
-    static func answer(_ correlationID: Int32, bytes: Int = 0) -> WireOutput {
+    static func response(_ correlationID: Int32, bytes: Int = 0) -> WireOutput {
         var writer = WireWriter()
         writer.beginFrame()
         writer.int32(correlationID)

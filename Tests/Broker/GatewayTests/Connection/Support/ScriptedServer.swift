@@ -16,7 +16,7 @@ final class ScriptedServer: RequestServer {
         onServe(request)
     }
 
-    func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) { connection.close(.server("no logins here")) }
+    func serve(token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection) { connection.close(.server("no logins here")) }
 
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { served[apiKey] }
     func connectionOpened(_ connection: Connection) { opened.append(connection.id) }

@@ -42,7 +42,7 @@ final class TestCore: CoreBody, RequestServer {
         behaviour(request, self)
     }
 
-    func serve(token: ByteBuffer, _ slot: AnswerSlot, of connection: Connection) { connection.close(.server("no logins here")) }
+    func serve(token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection) { connection.close(.server("no logins here")) }
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { 0...4 }
     func connectionOpened(_ connection: Connection) {}
     func connectionClosed(_ connection: Connection, _ reason: CloseReason) { closed.append(reason) }

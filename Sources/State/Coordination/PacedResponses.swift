@@ -16,14 +16,14 @@ public final class DeadlineChanges {
 /// all cores and delay every other client. The rate that a core can sustain depends on the machine and its load, so the pace adapts: the
 /// later the core gets to a slice, the longer the pause before the next one.
 @usableFromInline
-struct PacedAnswers {
+struct PacedResponses {
     /// A decision with at most this many responses is not paced.
     @usableFromInline static let togetherMax = 32
     private static let sliceCount = 16
     private static let pause: Duration = .microseconds(2500)
     private static let pauseMax: Duration = .milliseconds(20)
 
-    private var waiting = Deque<DecisionAnswer>()
+    private var waiting = Deque<DeferredResponse>()
     private var next = Instant(nanoseconds: 0)
     /// Whether responses have been waiting since the last slice was sent. Only then does time past ``next`` count as lateness.
     private var isUnderWay = false
@@ -35,11 +35,11 @@ struct PacedAnswers {
     @usableFromInline var due: Instant? { waiting.isEmpty ? nil : next }
 
     @usableFromInline
-    mutating func add(_ answers: [DecisionAnswer]) { waiting.append(contentsOf: answers) }
+    mutating func add(_ responses: [DeferredResponse]) { waiting.append(contentsOf: responses) }
 
     /// Returns the next slice if it is due. The caller sends it, because sending a response may add further responses to this queue.
     @usableFromInline
-    mutating func take(at now: Instant) -> [DecisionAnswer] {
+    mutating func take(at now: Instant) -> [DeferredResponse] {
         guard !waiting.isEmpty, next <= now else { return [] }
         let late: Duration = isUnderWay ? now - next : .zero
         next = now + min(Self.pause + late * 4, Self.pauseMax)

@@ -26,7 +26,7 @@ struct ResourceOptions: ParsableArguments {
 }
 
 /// The options that describe the ACLs that `acls add` creates and `acls remove` deletes.
-struct RuleOptions: ParsableArguments {
+struct AclOptions: ParsableArguments {
     @Argument(help: "The user's name, or * for all users.") var principal: String
 
     @Option(help: ArgumentHelp("Operations to allow, separated by commas: \(Self.operations).", valueName: "operations")) var allow: String?
@@ -60,7 +60,7 @@ struct RuleOptions: ParsableArguments {
     func rules() throws -> [AccessRule] {
         var rules: Set<AccessRule> = []
         for pattern in resources.patterns {
-            let usual = RuleAdmin.usualOperations(on: pattern.type, producer: producer, consumer: consumer)
+            let usual = AclAdmin.usualOperations(on: pattern.type, producer: producer, consumer: consumer)
             for operation in try Self.parse(allow) + usual { rules.insert(rule(.allow, operation, pattern)) }
             for operation in try Self.parse(deny) { rules.insert(rule(.deny, operation, pattern)) }
         }
@@ -68,7 +68,7 @@ struct RuleOptions: ParsableArguments {
     }
 
     private func rule(_ permission: Permission, _ operation: AccessOperation, _ pattern: ResourcePattern) -> AccessRule {
-        AccessRule(permission, operation, on: pattern, to: RuleAdmin.principal(principal), from: host)
+        AccessRule(permission, operation, on: pattern, to: AclAdmin.principal(principal), from: host)
     }
 
     private static func parse(_ text: String?) throws -> [AccessOperation] {

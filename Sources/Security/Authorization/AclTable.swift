@@ -2,7 +2,7 @@ import Algorithms
 import KafkaProtocol
 
 /// An index of some ACLs by resource. It is built when the ACLs change, so that a lookup does not scan them.
-struct RuleTable: Sendable {
+struct AclTable: Sendable {
     struct Verdict: Sendable {
         var allowed: OperationSet = []
         var denied: OperationSet = []
@@ -39,10 +39,10 @@ struct RuleTable: Sendable {
 
     private var types: [Resources]
 
-    init(_ rules: some Sequence<AccessRule>) {
+    init(_ acls: some Sequence<AccessRule>) {
         types = ResourceType.allCases.map { _ in Resources() }
         var prefixes = types.map { _ in [Name: Verdict]() }
-        for rule in rules {
+        for rule in acls {
             let type = Self.place(of: rule.resource.type)
             if rule.resource.isPrefix {
                 prefixes[type][rule.resource.name, default: Verdict()].add(rule)

@@ -3,7 +3,7 @@ package import KafkaClient
 import KafkaMessages
 
 /// One rebalance, explained for text and JSON output.
-package struct RebalanceStory: Encodable, Equatable {
+package struct RebalanceSummary: Encodable, Equatable {
     struct Cause: Encodable, Equatable {
         /// A stable one-word name, for JSON output.
         var kind: String
@@ -38,15 +38,15 @@ package struct RebalanceStory: Encodable, Equatable {
     var waitsFor: [String]?
 
     /// A group's rebalances, oldest first; nil if the server does not report them.
-    package static func stories(of group: GroupDescription) -> [RebalanceStory]? {
+    package static func stories(of group: GroupDescription) -> [RebalanceSummary]? {
         group.rebalances.map { stories(of: $0, endingAs: group.type) }
     }
 
     /// The history outlasts a change of protocol. That change is a cause, so the earlier protocol is found by going backwards.
-    static func stories(of rebalances: [DescribeGroupsResponse.Rebalance], endingAs lastType: String) -> [RebalanceStory] {
-        var (type, stories) = (lastType, [RebalanceStory]())
+    static func stories(of rebalances: [DescribeGroupsResponse.Rebalance], endingAs lastType: String) -> [RebalanceSummary] {
+        var (type, stories) = (lastType, [RebalanceSummary]())
         for rebalance in rebalances.reversed() {
-            let story = RebalanceStory(rebalance, type: type, isLatest: stories.isEmpty)
+            let story = RebalanceSummary(rebalance, type: type, isLatest: stories.isEmpty)
             if let change = story.causes.first(where: { $0.kind == "protocolChanged" }) {
                 type = change.reason == "consumer" ? "classic" : "consumer"
             }
@@ -109,7 +109,7 @@ package struct RebalanceStory: Encodable, Equatable {
     }
 
     /// Advice for each cause that triggered at least three rebalances; empty for a stable group.
-    package static func advice(for stories: [RebalanceStory]) -> [String] {
+    package static func advice(for stories: [RebalanceSummary]) -> [String] {
         var counts: [String: Int] = [:]
         // Joins and leaves have the same advice, so they count together.
         for kind in stories.compactMap(\.causes.first?.kind) { counts[kind == "memberLeft" ? "memberJoined" : kind, default: 0] += 1 }
@@ -121,7 +121,7 @@ package struct RebalanceStory: Encodable, Equatable {
     }
 
     /// The number of members that joined in place of one that had gone.
-    private static func replacements(in stories: [RebalanceStory]) -> Int {
+    private static func replacements(in stories: [RebalanceSummary]) -> Int {
         let departures: Set = ["memberLeft", "sessionExpired", "disconnected", "notRejoined", "notSynced", "notRevoked"]
         var (gone, replaced) = (0, 0)
         for cause in stories.flatMap(\.causes) {
@@ -144,14 +144,14 @@ package struct RebalanceStory: Encodable, Equatable {
     }
 }
 
-extension RebalanceStory.Cause {
+extension RebalanceSummary.Cause {
     init(_ cause: DescribeGroupsResponse.Cause) {
         member = cause.memberId.isEmpty ? nil : cause.memberId
         instance = cause.instanceId
         client = cause.clientId.isEmpty ? nil : cause.clientId
         reason = cause.detail.isEmpty ? nil : cause.detail
         let who = Self.who(cause)
-        let span = RebalanceStory.span(max(0, cause.ms))
+        let span = RebalanceSummary.span(max(0, cause.ms))
         let reason = cause.detail.isEmpty ? "" : ": \(cause.detail)"
         // The numbers are those of RebalanceCause.Kind.
         (kind, words) =

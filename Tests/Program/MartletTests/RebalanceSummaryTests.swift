@@ -3,7 +3,7 @@ import Testing
 
 @testable import ClusterTools
 
-struct RebalanceStoryTests {
+struct RebalanceSummaryTests {
     private func rebalance(_ kinds: [Int8]) -> DescribeGroupsResponse.Rebalance {
         .with { rebalance in
             rebalance.generation = 7
@@ -23,20 +23,20 @@ struct RebalanceStoryTests {
         }
     }
 
-    @Test func aRebalanceIsToldInWords() {
+    @Test func aRebalanceIsExplainedInWords() {
         #expect(
-            RebalanceStory(rebalance([4, 1])).words == [
+            RebalanceSummary(rebalance([4, 1])).words == [
                 "generation 7 began 2025-11-24T16:00:00.123Z because member x-1 (client x) sent no heartbeat for 45.0 s, its session timeout",
                 "  then member x-1 (client x) joined",
                 "  formed after 3.2 s with 2 members, last to join was y-1; assigned after another 84 ms",
             ])
     }
 
-    @Test func aRebalanceThatGoesOnSaysWhomItWaitsFor() {
+    @Test func aRunningRebalanceNamesTheAwaitedMembers() {
         var running = rebalance([2])
         running.generation = -1
         running.waitsFor = ["a", "b"]
-        let story = RebalanceStory(running)
+        let story = RebalanceSummary(running)
         #expect(story.generation == nil)
         #expect(story.words.last == "  in progress for 3.2 s, waiting for a, b")
     }
@@ -45,7 +45,7 @@ struct RebalanceStoryTests {
         var (replaced, latest) = (rebalance([1]), rebalance([13]))
         (replaced.syncMs, latest.syncMs, latest.waitsFor) = (-1, -1, ["a"])
         #expect(
-            RebalanceStory.stories(of: [rebalance([1]), replaced, latest], endingAs: "consumer").map(\.words.last) == [
+            RebalanceSummary.stories(of: [rebalance([1]), replaced, latest], endingAs: "consumer").map(\.words.last) == [
                 "  assigned after 3.2 s to 2 members; reconciled after another 84 ms, last was y-1",
                 "  assigned after 3.2 s to 2 members; replaced before all members had reconciled",
                 "  assigned after 3.2 s to 2 members; waiting for a to revoke partitions",
@@ -55,39 +55,39 @@ struct RebalanceStoryTests {
     @Test func eachRebalanceKeepsTheProtocolOfItsTime() {
         var (upgrade, downgrade) = (rebalance([16, 1]), rebalance([2, 16]))
         (upgrade.causes[0].detail, downgrade.causes[1].detail) = ("consumer", "classic")
-        let stories = RebalanceStory.stories(of: [rebalance([1]), upgrade, rebalance([1]), downgrade], endingAs: "classic")
+        let stories = RebalanceSummary.stories(of: [rebalance([1]), upgrade, rebalance([1]), downgrade], endingAs: "classic")
         #expect(stories.map(\.type) == ["classic", "consumer", "consumer", "classic"])
     }
 
     @Test func everyCauseHasWordsAndANameOfItsOwn() {
         // 1...16 are those of RebalanceCause; 99 is one of a newer Martlet.
-        let causes = RebalanceStory(rebalance(Array(1...16) + [99])).causes
+        let causes = RebalanceSummary(rebalance(Array(1...16) + [99])).causes
         #expect(Set(causes.map(\.kind)).count == 17)
         #expect(Set(causes.map(\.words)).count == 17)
         #expect(causes.last?.kind == "unknown99")
     }
 
     @Test func joinsAndLeavesGetTheirAdviceOnce() {
-        let (join, leave) = (RebalanceStory(rebalance([1])), RebalanceStory(rebalance([2])))
-        #expect(RebalanceStory.advice(for: [join, leave, join, leave, join, leave]).count == 1)
+        let (join, leave) = (RebalanceSummary(rebalance([1])), RebalanceSummary(rebalance([2])))
+        #expect(RebalanceSummary.advice(for: [join, leave, join, leave, join, leave]).count == 1)
     }
 
     @Test func adviceNeedsTheSameCauseThreeTimes() {
-        let expiry = RebalanceStory(rebalance([4]))
-        let join = RebalanceStory(rebalance([1, 4]))
-        #expect(RebalanceStory.advice(for: [expiry, expiry, join, join]).isEmpty)
-        #expect(RebalanceStory.advice(for: [expiry, expiry, expiry, join]).first?.hasPrefix("3 of the last 4") == true)
+        let expiry = RebalanceSummary(rebalance([4]))
+        let join = RebalanceSummary(rebalance([1, 4]))
+        #expect(RebalanceSummary.advice(for: [expiry, expiry, join, join]).isEmpty)
+        #expect(RebalanceSummary.advice(for: [expiry, expiry, expiry, join]).first?.hasPrefix("3 of the last 4") == true)
     }
 
     @Test func onlyMembersThatAreReplacedCountAsChurn() {
-        let (join, leave) = (RebalanceStory(rebalance([1])), RebalanceStory(rebalance([2])))
-        #expect(RebalanceStory.advice(for: [join, join, join, leave, leave, leave]).isEmpty)
-        #expect(RebalanceStory.advice(for: [join, leave, join, leave, join]).count == 1)
+        let (join, leave) = (RebalanceSummary(rebalance([1])), RebalanceSummary(rebalance([2])))
+        #expect(RebalanceSummary.advice(for: [join, join, join, leave, leave, leave]).isEmpty)
+        #expect(RebalanceSummary.advice(for: [join, leave, join, leave, join]).count == 1)
     }
 
-    @Test func timesAreToldInTheUnitPeopleThinkIn() {
+    @Test func durationsAreShownInAReadableUnit() {
         #expect(
-            [0, 999, 1000, 45_999, 599_999, 600_000].map { RebalanceStory.span($0) } == [
+            [0, 999, 1000, 45_999, 599_999, 600_000].map { RebalanceSummary.span($0) } == [
                 "0 ms", "999 ms", "1.0 s", "45.9 s", "599.9 s", "10 min",
             ])
     }

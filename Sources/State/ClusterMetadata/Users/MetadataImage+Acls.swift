@@ -3,7 +3,7 @@ import Environment
 import KafkaProtocol
 
 /// An ACL as CreateAcls sends it, with raw values that are not validated yet.
-package struct WantedRule: Sendable {
+package struct RequestedAcl: Sendable {
     package var resourceType: Int8
     package var resourceName: String
     /// Literal or prefixed, see `RuleFilter.Names`.
@@ -23,21 +23,21 @@ package struct WantedRule: Sendable {
 
 extension MetadataImage {
     /// The maximum number of ACLs in a cluster.
-    package static let rulesMax = 100_000
+    package static let aclsMax = 100_000
     /// The maximum bytes of an ACL's resource name, principal and host, each.
     private static let partBytesMax = 4096
 
     /// Decides the creation of ACLs. Each succeeds or fails independently, and creating one that exists succeeds.
     /// - Returns: an error or nil for each ACL.
-    package func createRules(_ wanted: [WantedRule]) -> MetadataDecision<[OperationError?]> {
+    package func createRules(_ wanted: [RequestedAcl]) -> MetadataDecision<[OperationError?]> {
         var added: Set<AccessRule> = []
         let outcomes = wanted.map { wanted -> OperationError? in
             do throws(OperationError) {
                 let rule = try rule(wanted)
-                guard !rules.contains(rule), !added.contains(rule) else { return nil }
+                guard !acls.contains(rule), !added.contains(rule) else { return nil }
                 try require(FeatureLevel.rules, toStore: "ACLs")
-                guard rules.count + added.count < Self.rulesMax else {
-                    throw OperationError(.limitExceeded, "the limit of \(Self.rulesMax) ACLs is reached")
+                guard acls.count + added.count < Self.aclsMax else {
+                    throw OperationError(.limitExceeded, "the limit of \(Self.aclsMax) ACLs is reached")
                 }
                 added.insert(rule)
                 return nil
@@ -51,12 +51,12 @@ extension MetadataImage {
     /// Decides the deletion of all ACLs that match the filters.
     /// - Returns: the matching ACLs for each filter. An ACL may match several filters.
     package func deleteRules(_ filters: [RuleFilter]) -> MetadataDecision<[[AccessRule]]> {
-        let found = filters.map(rules.matching)
+        let found = filters.map(acls.matching)
         let removed = Set(found.joined())
         return MetadataDecision(removed.isEmpty ? [] : [.removeRules(removed.sorted())], found)
     }
 
-    private func rule(_ wanted: WantedRule) throws(OperationError) -> AccessRule {
+    private func rule(_ wanted: RequestedAcl) throws(OperationError) -> AccessRule {
         guard let type = ResourceType(rawValue: wanted.resourceType) else { throw invalid("resourceType", wanted.resourceType) }
         guard let names = RuleFilter.Names(rawValue: wanted.patternType), names == .literal || names == .prefixed else {
             throw invalid("patternType", wanted.patternType)

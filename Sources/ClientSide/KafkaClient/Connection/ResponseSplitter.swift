@@ -3,7 +3,7 @@ import NIOCore
 /// Splits the bytes from a node into responses. Each is a 4-byte big-endian length followed by that many bytes.
 ///
 /// A response that fits within one read is a slice of that read. A longer one is copied into a single buffer of exactly its length.
-struct AnswerSplitter {
+struct ResponseSplitter {
     struct InvalidLength: Error {
         let length: Int32
     }

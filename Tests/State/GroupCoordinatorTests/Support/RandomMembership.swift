@@ -9,7 +9,7 @@ import Testing
 
 /// Consumers of one group that do anything in any order: join, sync, beat, leave, die, come back, with the coordinator moving at any
 /// moment. What they are told is held against what a group promises.
-final class MembershipLife {
+final class RandomMembership {
     /// A client process. It is never started again: another takes over its instance id.
     final class Consumer {
         enum State {
@@ -123,25 +123,25 @@ final class MembershipLife {
         switch consumer.state {
         case .dead: return
         case .idle: join(consumer)
-        case .joining(let answer):
-            guard answer.result != nil else { return }
-            entered(consumer, answer)
-        case .syncing(let answer):
-            guard answer.result != nil else { return }
-            synced(consumer, answer)
+        case .joining(let response):
+            guard response.result != nil else { return }
+            entered(consumer, response)
+        case .syncing(let response):
+            guard response.result != nil else { return }
+            synced(consumer, response)
         case .working:
             checkCommit(consumer)
-            let answer = member.heartbeat(holdFor: random.chance(0.5) ? .seconds(2) : nil)
-            heartbeats.append(answer)
-            guard let code = answer.value?.errorCode, code != .none else { return }
+            let response = member.heartbeat(holdFor: random.chance(0.5) ? .seconds(2) : nil)
+            heartbeats.append(response)
+            guard let code = response.value?.errorCode, code != .none else { return }
             rejoin(consumer, code)
         }
     }
 
     private func join(_ consumer: Consumer) {
-        let answer = consumer.member.sendJoin()
-        joins.append(answer)
-        consumer.state = .joining(answer)
+        let response = consumer.member.sendJoin()
+        joins.append(response)
+        consumer.state = .joining(response)
     }
 
     private func rejoin(_ consumer: Consumer, _ code: ErrorCode) {
@@ -176,9 +176,9 @@ final class MembershipLife {
         for (index, id) in members.enumerated() {
             assignments[id] = Bytes((0..<Self.partitions).filter { $0 % members.count == index }.map { UInt8($0) })
         }
-        let answer = consumer.member.sync(assignments)
-        syncs.append(answer)
-        consumer.state = .syncing(answer)
+        let response = consumer.member.sync(assignments)
+        syncs.append(response)
+        consumer.state = .syncing(response)
     }
 
     private func synced(_ consumer: Consumer, _ answer: Answer<SyncGroupResponse>) {

@@ -5,7 +5,7 @@ import Environment
 /// A partition accepts an unknown producer at any sequence, as Kafka does (KIP-360). But a producer has several batches in flight. If the
 /// first is rejected because this replica does not lead yet or is overloaded, the second might be accepted, and the first would be lost or
 /// reordered. Later batches are therefore rejected until the producer has retried the first.
-struct RefusedBeginnings {
+struct RejectedFirstBatches {
     private struct Beginning {
         var epoch: Int16
         var sequence: Int32

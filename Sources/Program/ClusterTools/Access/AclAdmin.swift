@@ -3,7 +3,7 @@ package import KafkaClient
 import KafkaProtocol
 
 /// What `martlet acls` and the console do with ACLs.
-package enum RuleAdmin {
+package enum AclAdmin {
     private static let userPrefix = "User:"
 
     /// Adds the `User:` prefix if it is missing. The name itself may contain a colon.
@@ -24,8 +24,8 @@ package enum RuleAdmin {
 
     /// Deletes exactly these ACLs, and none that merely covers the same resources.
     /// - Returns: those that existed.
-    package static func remove(_ rules: [AccessRule], _ client: KafkaClient) async throws(KafkaClientError) -> [AccessRule] {
-        let filters = rules.map { rule in
+    package static func remove(_ acls: [AccessRule], _ client: KafkaClient) async throws(KafkaClientError) -> [AccessRule] {
+        let filters = acls.map { rule in
             var filter = RuleFilter()
             (filter.type, filter.name, filter.names) = (rule.resource.type, rule.resource.name, rule.resource.names)
             (filter.principal, filter.host) = (rule.principal, rule.host)

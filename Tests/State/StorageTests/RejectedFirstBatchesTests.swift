@@ -3,17 +3,17 @@ import Testing
 
 @testable import Storage
 
-@Suite struct RefusedBeginningsTests {
+@Suite struct RejectedFirstBatchesTests {
     private let soon = Instant.origin + .seconds(29)
 
     /// A producer's first three batches of ten are refused, in order.
-    private func refused() -> RefusedBeginnings {
-        var refused = RefusedBeginnings()
+    private func refused() -> RejectedFirstBatches {
+        var refused = RejectedFirstBatches()
         for sequence: Int32 in [0, 10, 20] { refused.note(producer: 7, epoch: 0, sequence: sequence, at: .origin) }
         return refused
     }
 
-    @Test func whatIsAheadOfARefusedFirstBatchWaitsForIt() {
+    @Test func laterBatchesWaitForARejectedFirstBatch() {
         let refused = refused()
         #expect(refused.awaitsEarlier(producer: 7, epoch: 0, than: 10, at: soon))
         #expect(refused.awaitsEarlier(producer: 7, epoch: 0, than: 30, at: soon))
@@ -32,8 +32,8 @@ import Testing
     }
 
     @Test func theNumberOfProducersRememberedIsBounded() {
-        var refused = RefusedBeginnings()
-        let count = Int64(RefusedBeginnings.countMax)
+        var refused = RejectedFirstBatches()
+        let count = Int64(RejectedFirstBatches.countMax)
         for producer in 0...count { refused.note(producer: producer, epoch: 0, sequence: 0, at: .origin) }
         #expect(refused.awaitsEarlier(producer: count - 1, epoch: 0, than: 1, at: soon))
         #expect(!refused.awaitsEarlier(producer: count, epoch: 0, than: 1, at: soon))

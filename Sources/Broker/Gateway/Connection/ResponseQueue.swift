@@ -2,7 +2,7 @@ import Environment
 import KafkaProtocol
 
 /// The pending responses of a connection, in request order. The slots of this ring are filled in any order, but only the first is sent.
-struct AnswerQueue {
+struct ResponseQueue {
     enum State {
         case waiting
         case ready(WireOutput)
@@ -27,17 +27,17 @@ struct AnswerQueue {
     private(set) var heldBytesInMemory = 0
 
     /// Appends a slot for a request of `bytes` bytes.
-    mutating func open(bytes: Int) -> AnswerSlot {
+    mutating func open(bytes: Int) -> ResponseSlot {
         if count == ring.count { grow() }
         let slot = first &+ UInt64(count)
         ring[place(slot)] = Entry(state: .waiting, requestBytes: bytes)
         count += 1
         requestBytes += bytes
-        return AnswerSlot(slot)
+        return ResponseSlot(slot)
     }
 
     /// Fills a slot. Call once per slot: the client would read a second response as the response to its next request.
-    mutating func fill(_ slot: AnswerSlot, _ state: State) {
+    mutating func fill(_ slot: ResponseSlot, _ state: State) {
         invariant(slot.rawValue &- first < UInt64(count), "a response must belong to a pending request")
         let index = place(slot.rawValue)
         guard case .waiting = ring[index]?.state else { violated("a request must get only one response") }
@@ -49,7 +49,7 @@ struct AnswerQueue {
     }
 
     /// Whether `slot` is the next to be sent.
-    func isFirst(_ slot: AnswerSlot) -> Bool { count > 0 && slot.rawValue == first }
+    func isFirst(_ slot: ResponseSlot) -> Bool { count > 0 && slot.rawValue == first }
 
     /// Removes the first slot if it is filled, and returns its content and the size of its request.
     mutating func popReady() -> (state: State, requestBytes: Int)? {
@@ -111,11 +111,11 @@ struct AnswerQueue {
 }
 
 /// The position of a response on its connection. Requests are numbered from 0 as they are read.
-package struct AnswerSlot: Hashable, Comparable, Sendable, CustomStringConvertible {
+package struct ResponseSlot: Hashable, Comparable, Sendable, CustomStringConvertible {
     let rawValue: UInt64
 
     init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
-    package static func < (a: AnswerSlot, b: AnswerSlot) -> Bool { a.rawValue < b.rawValue }
+    package static func < (a: ResponseSlot, b: ResponseSlot) -> Bool { a.rawValue < b.rawValue }
     package var description: String { "\(rawValue)" }
 }

@@ -7,7 +7,7 @@ import Quotas
 import Replication
 
 /// Operations drawn by chance, as clients would ask for them: valid, doubtful and wrong ones.
-struct RandomLife {
+struct RandomOperations {
     var random: SeededRandom
     var image = MetadataImage()
     var limits = MetadataLimits()
@@ -34,7 +34,7 @@ struct RandomLife {
             return image.alterConfigs([alteration(), alteration()], node: NodeID(1), staticConfigs: statics, limits: limits).commands
         case 8: return [.raiseFeatureLevel(FeatureLevel.known.upperBound)]
         case 9:
-            let wanted = WantedRule(
+            let wanted = RequestedAcl(
                 resourceType: Int8.random(in: 0...7, using: &random), resourceName: name(),
                 patternType: Int8.random(in: 2...4, using: &random),
                 principal: "User:\(name())", host: "*", operation: Int8.random(in: 0...15, using: &random),

@@ -3,13 +3,13 @@ import Testing
 
 @testable import Coordination
 
-@Suite struct PacedAnswersTests {
+@Suite struct PacedResponsesTests {
     /// Lets a thousand answers leave over a core that comes `late` to each slice.
     /// - Returns: how long it took, and the largest slice.
     private func leave(late: Duration) -> (took: Duration, largest: Int, order: [Int]) {
-        var paced = PacedAnswers()
+        var paced = PacedResponses()
         var order: [Int] = []
-        paced.add((0..<1000).map { number in DecisionAnswer { _ in order.append(number) } })
+        paced.add((0..<1000).map { number in DeferredResponse { _ in order.append(number) } })
         let start = Instant(nanoseconds: 1_000_000_000)
         var now = start
         var largest = 0
@@ -25,7 +25,7 @@ import Testing
     @Test func allLeaveInOrderAndNeverManyAtOnce() {
         let quick = leave(late: .zero)
         #expect(quick.order == Array(0..<1000))
-        #expect(quick.largest <= PacedAnswers.togetherMax)
+        #expect(quick.largest <= PacedResponses.togetherMax)
         #expect(quick.took < .milliseconds(200))
     }
 
@@ -39,9 +39,9 @@ import Testing
     }
 
     @Test func answersAfterAPauseAreNotLate() {
-        var paced = PacedAnswers()
+        var paced = PacedResponses()
         let later = Instant(nanoseconds: 0) + .seconds(100)
-        paced.add((0..<40).map { _ in DecisionAnswer { _ in } })
+        paced.add((0..<40).map { _ in DeferredResponse { _ in } })
         #expect(!paced.take(at: later).isEmpty)
         // The first slice was due long ago, since nobody waited: the core is not behind.
         #expect(paced.due.map { $0 - later } == .microseconds(2500))

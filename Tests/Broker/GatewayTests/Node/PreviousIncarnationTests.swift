@@ -7,9 +7,9 @@ import Testing
 /// A node that has lost its disk comes back as another member. What it said in its earlier life may still be under way, and must find
 /// nobody who believes it. (The simulator's seed 41146: two nodes followed a leader again that was gone with its disk, and waited for it
 /// for ever.)
-@Suite struct FormerLifeTests {
+@Suite struct PreviousIncarnationTests {
     /// With witnesses, a single node also ignores the current voter, until that has reported what it remembers of the node.
-    @Test(arguments: [false, true]) func whatAMemberSaidThatHasGoneWithItsDiskIsNotHeard(hasWitnesses: Bool) throws {
+    @Test(arguments: [false, true]) func messagesFromAVoterWhoseDiskIsGoneAreIgnored(hasWitnesses: Bool) throws {
         let fixture = try NodeFixture(features: .first...(hasWitnesses ? .journalWitnesses : FeatureLevel.journalWitnesses.previous))
         let core = try #require(fixture.cores.first { $0.replication.replica(.metadata) != nil })
         let replica = try #require(core.replication.replica(.metadata))

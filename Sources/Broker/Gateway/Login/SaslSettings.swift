@@ -2,7 +2,7 @@ package import Authentication
 import ClusterMetadata
 
 /// The SASL settings of a listener.
-package struct LoginRules: Sendable {
+package struct SaslSettings: Sendable {
     /// In the order in which SaslHandshake lists them.
     package var mechanisms: [LoginMechanism]
     /// The users of PLAIN. SCRAM users are stored in the cluster's metadata.

@@ -1,7 +1,7 @@
 import NIOCore
 
 /// A publisher's timeouts, intervals and limits.
-struct Patience: Sendable {
+struct PublisherTimeouts: Sendable {
     /// The connect timeout.
     var connecting = TimeAmount.seconds(5)
     /// The delay before reconnecting to a lost broker, or retrying a lookup.

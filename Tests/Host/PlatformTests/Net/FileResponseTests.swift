@@ -7,7 +7,7 @@ import NIOCore
 import Platform
 import Testing
 
-@Suite struct FileAnswerTests {
+@Suite struct FileResponseTests {
     /// A file without a name, with or without showing its descriptor.
     private final class TestFile: DiskFile {
         let path = "test"

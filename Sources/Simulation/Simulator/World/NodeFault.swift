@@ -1,5 +1,5 @@
 /// A fault that can be injected into a simulated node.
-enum Misfortune: CaseIterable, Sendable {
+enum NodeFault: CaseIterable, Sendable {
     /// SIGKILL: the machine stays up.
     case kill
     case powerLoss

@@ -1,7 +1,7 @@
 import NIOCore
 
 /// The times of the steps of a rebalance, as its members saw them.
-struct RebalanceCourse {
+struct RebalanceTimeline {
     /// When the rebalance was triggered.
     var begun = NIODeadline.now()
     var lastJoinSent = NIODeadline.now()
