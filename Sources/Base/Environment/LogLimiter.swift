@@ -59,8 +59,8 @@ package final class LogLimiter<Key: Hashable & Sendable>: Sendable {
                 return nil
             }
             current.lines += 1
-            let permit = Permit(omitted: current.omitted, isLast: current.lines == linesMax)
-            current.omitted = 0
+            let permit = Permit(omitted: current.lines == 1 ? current.omitted : 0, isLast: current.lines == linesMax)
+            current.omitted -= permit.omitted
             if permit.isLast { current.end = max(current.end, now + silence) }
             return permit
         }

@@ -13,6 +13,7 @@ struct ConnectionAcceptor: Sendable {
     let registry: ConnectionRegistry
     let connections: @Sendable (_ core: Int) -> CoreConnections
     let proxyLines = LogLimiter<AllLines>(lines: 20, per: .seconds(200))
+    let rejectionLines = LogLimiter<AllLines>(lines: 5, per: .seconds(60))
 
     /// Closes a connection whose rejection has been logged.
     private struct Refused: Error {}
@@ -71,11 +72,9 @@ struct ConnectionAcceptor: Sendable {
         guard admission != .admitted else { return }
         coreConnections(of: channel).note(refused: admission)
         registry.note(rejected: admission, at: environment.clock.now)
-        // Log the 1st, 2nd, 4th, 8th ... rejection: a client that keeps retrying must not fill the log.
-        let refusals = registry.refusals
-        if refusals & (refusals - 1) == 0 {
+        if rejectionLines.admit(at: environment.clock.now) != nil {
             let client = address ?? channel.remoteAddress?.ipAddress ?? "unknown"
-            environment.log(.warning, "client \(client) rejected: \(admission) (\(refusals) rejected so far)")
+            environment.log(.warning, "client \(client) rejected: \(admission) (\(registry.refusals) rejected so far)")
         }
         throw Refused()
     }

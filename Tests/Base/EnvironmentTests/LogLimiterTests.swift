@@ -24,6 +24,12 @@ struct LogLimiterTests {
         #expect(limiter.admit(1, text: "a", at: .origin)?.omitted == 0)
     }
 
+    @Test func aLineDoesNotCountTheRepetitionsOfAnotherText() {
+        let limiter = LogLimiter<Int>(lines: 5, per: .seconds(60))
+        #expect(["a", "a", "b"].map { limiter.admit(1, text: $0, at: .origin)?.omitted } == [0, nil, 0])
+        #expect(limiter.forgetAll().byKey == [1: 1])
+    }
+
     @Test func onlyAKeyThatUsesUpItsPeriodIsSilenced() {
         let limiter = LogLimiter<Int>(lines: 2, per: .seconds(1), thenSilentFor: .seconds(60))
         #expect([1, 1, 2].map { limiter.admit($0, at: .origin)?.isLast } == [false, true, false])

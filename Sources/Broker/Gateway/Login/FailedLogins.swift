@@ -4,7 +4,7 @@ import Synchronization
 /// Keeps failed authentications from flooding the log. Shared by all cores of a node.
 ///
 /// The first failure opens a window of one minute. Within it, each different failure from an address is logged once. The others are
-/// counted, and the counts are logged with the address's next line or when the window ends.
+/// counted, and the counts are logged when the window ends.
 final class FailedLogins: Sendable {
     static let window: Duration = .seconds(60)
     /// Addresses that are tracked in one window. Failures from further ones share one count.

@@ -117,7 +117,7 @@ extension PeerHub {
         events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error))
         // Stay quiet during the first attempts, about two seconds in total: nodes that start together need that long to listen.
         if events != nil { peers[node]?.failedDials += 1 }
-        if peers[node]?.failedDials ?? 0 >= 8 {
+        if events != nil, peers[node]?.failedDials ?? 0 >= 8 {
             complain("node \(node) cannot be reached at \(dialled.address): \(cause)", about: "node \(node)")
         }
         peers[node]?.pairing.failed(dialled.lane)
