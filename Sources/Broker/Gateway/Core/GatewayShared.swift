@@ -56,7 +56,7 @@ package final class GatewayShared: Sendable {
         self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archive,
-            sources: [problems, archive, forwardingPeers, connections, limitRejections])
+            problems: problems, sources: [forwardingPeers, connections, limitRejections])
     }
 
     /// The time over which Kafka measures a client's usage: all sample windows except the newest, which has just begun.

@@ -27,12 +27,12 @@ package final class NodeHealth: Sendable {
 
     init(
         release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: ArchiveStanding,
-        sources: [any ProblemSource]
+        problems: NodeProblems, sources: [any ProblemSource]
     ) {
         (self.release, self.localNode, self.metadata, self.liveCluster, self.archive) = (release, localNode, metadata, liveCluster, archive)
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
-        self.sources = sources + [SettingProblems(localNode: localNode, liveCluster: liveCluster), cores]
+        self.sources = [problems, archive, SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }
