@@ -17,9 +17,9 @@ from harness.waiting import DEADLINE, until
 pytestmark = pytest.mark.sleeps(seconds=40)
 
 
-def run(words: str, bootstrap: str) -> subprocess.CompletedProcess[str]:
+def run(words: str, bootstrap: str, timeout: int = 3600) -> subprocess.CompletedProcess[str]:
     """A command that waits for its timeout fails the test."""
-    return subprocess.run([binary(), *words.split(), "-b", bootstrap, "--timeout", "3600"], capture_output=True, text=True, timeout=DEADLINE)
+    return subprocess.run([binary(), *words.split(), "-b", bootstrap, "--timeout", str(timeout)], capture_output=True, text=True, timeout=DEADLINE)
 
 
 @contextlib.contextmanager
@@ -88,7 +88,7 @@ def test_tools_work_with_the_partitions_that_have_a_leader(new_cluster: Callable
         for _ in range(5):
             api.post("produce", topic="scratch", value="keyless")
         until("the readers continue", lambda: all(output().count("keyless") == 8 for output in (early, *late)))
-        deleted = run("topics delete-records scratch --before-offset 1 --execute -o json", node.address)
+        deleted = run("topics delete-records scratch --before-offset 1 --execute -o json", node.address, timeout=5)
         assert deleted.returncode == 1 and f"scratch-{lost} is unavailable" in deleted.stderr, deleted
         assert {row["partition"]: row["newStart"] for row in json.loads(deleted.stdout)["partitions"]} == {p: 1 for p in range(3) if p != lost}
         victim.start() if fault == "killed" else cluster.resume(victim)

@@ -44,7 +44,7 @@ package struct RecordDeletion: Sendable {
     /// - Throws: if a partition does not exist, a topic is only compacted, or an offset is past the end of a partition.
     package init(of places: [TopicPartition], before bound: Bound, _ client: KafkaClient) async throws(KafkaClientError) {
         let places = Set(places).sorted()
-        var lookup = AvailableOffsets(client)
+        var lookup = AvailableOffsets(client, patience: client.options.retryTimeout)
         let starts = try await lookup.offsets(of: .earliest, in: places)
         // Look up the ends before the time, so that a record which arrives in between is never deleted.
         let ends = try await lookup.offsets(of: .latest, in: places)
@@ -53,6 +53,9 @@ package struct RecordDeletion: Sendable {
         outage = PartitionOutage(of: lookup)
         for place in places where lookup.unavailable[place] == nil {
             guard let start = starts[place], let end = ends[place] else { throw .invalid("partition \(place) does not exist") }
+            if case .time = bound, times[place] == nil {
+                throw .invalid("partition \(place) did not return an offset for that time: nothing was deleted")
+            }
             var before = end
             if let found = times[place], found >= 0 { before = min(found, end) }
             if case .offset(let offset) = bound { before = offset }

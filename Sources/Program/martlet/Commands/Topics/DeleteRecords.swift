@@ -68,6 +68,7 @@ struct DeleteRecords: AsyncParsableCommand {
         let bound = try bound()
         try await cluster.withClient { client in
             var deletion = try await RecordDeletion(of: Array(try await topics.places(client) ?? []), before: bound, client)
+            if deletion.partitions.isEmpty, let outage = deletion.outage { throw outage }
             if execute { await deletion.apply(client) }
             switch output {
             case .json: try Console.json(Line(executed: execute, partitions: deletion.partitions))
