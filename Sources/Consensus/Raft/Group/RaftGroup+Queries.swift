@@ -81,9 +81,11 @@ extension RaftGroup {
         log.term(at: index).map { SnapshotMark(index: index, term: $0, configuration: membership.configuration(at: index)) }
     }
 
-    private func status(_ progress: Progress) -> ReplicaStatus {
-        ReplicaStatus(
-            id: progress.id, isVoter: membership.current.isVoter(progress.id), state: progress.state, match: progress.match,
-            isActive: progress.isActive)
+    private func status(_ progress: Progress) -> ReplicaStatus { progress.status(in: membership.current) }
+}
+
+extension Progress {
+    fileprivate func status(in configuration: Configuration) -> ReplicaStatus {
+        ReplicaStatus(id: id, isVoter: configuration.isVoter(id), state: state, match: match, isActive: isActive)
     }
 }
