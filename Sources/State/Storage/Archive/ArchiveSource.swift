@@ -5,6 +5,8 @@ package import Replication
 
 /// A partition as tiered storage sees it. The image and the settings are read-only: every change is proposed as a log entry.
 package struct ArchiveSource {
+    struct WriteKey { fileprivate init() {} }
+
     private let state: PartitionState
     private let aborts: AbortIndexer
 
@@ -95,8 +97,8 @@ package struct ArchiveSource {
         }
         try state.propose(ArchivingCommand.restore(restored.encoded)) { _ in
             // The partition has accepted no records yet, so none are in flight.
-            state.leadership?.nextOffset = log.endOffset
-            state.leadership?.seenByRetention = log.endOffset
+            state.leadership?.appends.noteRestored(upTo: log.endOffset, WriteKey())
+            state.leadership?.retention.noteRestored(upTo: log.endOffset, WriteKey())
             done()
         }
     }

@@ -8,6 +8,8 @@ import Replication
 
 /// The log entries that change a partition's ``PartitionArchive``.
 enum ArchivingCommand: PartitionCommand {
+    struct WriteKey { fileprivate init() {} }
+
     /// An object is uploaded. Since `FeatureLevel.archive`.
     /// `aborted` are the transactions that continue past its end. They are logged from `FeatureLevel.abortIndex` on.
     case noteArchived(ArchivedSegment, aborted: [AbortedSpan] = [])
@@ -91,22 +93,22 @@ enum ArchivingCommand: PartitionCommand {
         case .noteArchived(let segment, let aborted):
             // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
             let cleanedUpTo = partition.image.compaction.cleanedUpTo
-            partition.image.transactions.keep(aborted.filter { $0.markerOffset >= cleanedUpTo })
-            partition.image.archive.append(segment, logStart: partition.logStart)
-            partition.image.requireFeatureLevel(segment.featureLevel)
+            partition.keepAborted(aborted.filter { $0.markerOffset >= cleanedUpTo }, WriteKey())
+            partition[archive: WriteKey()].append(segment, logStart: partition.logStart)
+            partition.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
             let replaced = partition.image.archive.names(within: segment.baseOffset..<segment.endOffset)
-            partition.image.archive.replace(by: segment)
+            partition[archive: WriteKey()].replace(by: segment)
             if partition.image.archive.segment(holding: segment.endOffset - 1) == segment {
                 partition.leadership?.archiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
             }
-            partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
+            partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
-            partition.image.archive.noteCleaned(upTo: offset)
-            partition.image.requireFeatureLevel(FeatureLevel.compactedArchive)
+            partition[archive: WriteKey()].noteCleaned(upTo: offset)
+            partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
             let objects = partition.image.archive.segments.map(\.name)
-            partition.image.archive.removeAll()
+            partition[archive: WriteKey()].removeAll()
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
             partition.leadership?.archiver?.handle(.archiveLeft(objects))
         case .advanceLocalStart(let offset):
@@ -141,7 +143,7 @@ enum ArchivingCommand: PartitionCommand {
             violated("an entry must hold the valid batches that its leader restored: \(error)")
         }
         guard batches.write(to: partition) else { return false }
-        partition.image = snapshot.image
+        partition.install(snapshot.image, WriteKey())
         return true
     }
 }

@@ -64,12 +64,12 @@ extension Partition: StateMachine {
     private func replayCommand(_ content: PartitionEntry, of entry: LogEntry) -> Bool {
         switch content {
         case .batch, .openingBatch, .marker: violated("batches must be appended together, not entry by entry")
-        case .producers(let command): state.image.producers.replay(command)
+        case .producers(let command): producers.replay(command)
         case .abortIndex: AbortIndexer.replayIndexing(in: state)
         case .retention(let command): retention.replay(command)
-        case .compaction(let command): if command.replay(on: &state.image) { snapshotOnlyThrough = entry.index }
+        case .compaction(let command): if command.replay(in: state) { snapshotOnlyThrough = entry.index }
         case .archive(let command): return command.replay(entry, in: state)
-        case .publishing(let command): command.replay(on: &state.image)
+        case .publishing(let command): command.replay(in: state)
         }
         return true
     }

@@ -9,6 +9,8 @@ package import Replication
 /// The parts share a `PartitionState` and do not refer back to this class. A part without state of its own is a struct that is created for
 /// each call. A part with state is created when it is first used, because a node may hold 100,000 idle partitions.
 package final class Partition {
+    struct WriteKey { fileprivate init() {} }
+
     let state: PartitionState
     package let producers: PartitionProducers
     private lazy var abortLookup = AbortIndexLookup(state.view)
@@ -57,7 +59,7 @@ package final class Partition {
     func startArchiverIfNeeded() {
         guard activeArchiver == nil, hasArchive else { return }
         activeArchiver = archiverType?.init(ArchiveSource(state, aborts: abortIndexer))
-        state.leadership?.archiver = activeArchiver
+        state.leadership?.setArchiver(activeArchiver, WriteKey())
     }
 
     /// nil if the topic is not compacted.
@@ -101,7 +103,7 @@ package final class Partition {
     package var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
 
     package func configure(_ settings: PartitionSettings) {
-        state.settings = settings
+        state.configure(settings, WriteKey())
         if settings.compaction == nil { activeArchiver?.handle(.compactionDisabled) }
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime

@@ -1,3 +1,4 @@
+import DequeModule
 import Environment
 import KafkaRecords
 import NIOCore
@@ -21,7 +22,7 @@ struct PartitionAppender {
     func isBusy(for batch: AppendBatch) -> Bool {
         guard let leadership = partition.leadership else { return false }
         // Batches leave some room for transaction markers and commands.
-        let bytes = max(batch.bytes.readableBytes, leadership.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
+        let bytes = max(batch.bytes.readableBytes, leadership.appends.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
         switch partition.replica.obstacle(toProposing: bytes) {
         case .uncommittedBytesLimit: return true
         // If the transfer fails, later batches are accepted again. Only sequence numbers would keep them from overtaking this one.
@@ -45,29 +46,30 @@ struct PartitionAppender {
     }
 
     private func propose(_ batch: AppendBatch, _ leadership: PartitionLeadership, _ done: @escaping Completion) throws(StorageError) {
-        let baseOffset = leadership.nextOffset
+        let baseOffset = leadership.appends.nextOffset
         // This is the only writer of these bytes: the gateway has handed them over, and nothing reads them before they are committed.
         RecordBatchHeader.unsafePatch(shared: batch.bytes, baseOffset: baseOffset, leaderEpoch: leadership.epoch)
         let number = producers.transactionOpened(by: batch)
         let entry = number.map { OpeningBatchCommand(number: $0, batch: batch.bytes).frame.encoded } ?? batch.bytes
         let index: LogIndex
         do throws(ProposalRefused) {
-            if leadership.bytesAwaitingSpace > entry.readableBytes {
-                try partition.replica.canPropose(bytes: leadership.bytesAwaitingSpace, onFullDisk: false)
+            if leadership.appends.bytesAwaitingSpace > entry.readableBytes {
+                try partition.replica.canPropose(bytes: leadership.appends.bytesAwaitingSpace, onFullDisk: false)
             }
             index = try partition.replica.propose(entry)
-            leadership.bytesAwaitingSpace = 0
+            leadership.appends.bytesAwaitingSpace = 0
         } catch {
             if case .diskFull = error, partition.mutant == .fullDiskAcknowledged {
                 return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)))
             }
-            if case .diskFull = error { leadership.bytesAwaitingSpace = max(leadership.bytesAwaitingSpace, entry.readableBytes) }
-            leadership.refusedAt = partition.environment.clock.now
+            if case .diskFull = error {
+                leadership.appends.bytesAwaitingSpace = max(leadership.appends.bytesAwaitingSpace, entry.readableBytes)
+            }
+            producers.expectRetry(leadership)
             throw StorageError(error)
         }
         producers.noteProposed(batch, at: baseOffset, opening: number, leadership)
-        leadership.nextOffset = baseOffset + Int64(batch.recordCount)
-        leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: baseOffset, done: [done]))
+        leadership.appends.add(recordCount: Int64(batch.recordCount), at: index, done: done)
         producers.evictIfFull(leadership)
     }
 
@@ -78,10 +80,10 @@ struct PartitionAppender {
                 baseOffset: original.firstOffset, logStart: partition.logStart, originalTimestamp: original.timestamp)
             return done(.success(outcome))
         }
-        guard let place = leadership.inFlight.firstIndex(where: { $0.baseOffset == original.firstOffset }) else {
+        guard let place = leadership.appends.inFlight.firstIndex(where: { $0.baseOffset == original.firstOffset }) else {
             violated("a batch past the high watermark must be in flight")
         }
-        leadership.inFlight[place].done.append { outcome in
+        leadership.appends.inFlight[place].done.append { outcome in
             done(outcome.map { AppendOutcome(baseOffset: $0.baseOffset, logStart: $0.logStart, originalTimestamp: original.timestamp) })
         }
     }
@@ -94,7 +96,7 @@ struct PartitionAppender {
         guard batches.write(to: partition) else { return false }
         for ((header, transaction), batch) in zip(batches.headers, batches.inLog) {
             if let transaction, header.isControl {
-                MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, on: &partition.image)
+                MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, in: partition)
             } else {
                 producers.replayBatch(header, opening: transaction)
             }
@@ -106,10 +108,47 @@ struct PartitionAppender {
     }
 
     private func respond(to index: LogIndex, baseOffset: Int64, _ leadership: PartitionLeadership) {
-        guard let first = leadership.inFlight.first, first.index == index else { return }
-        leadership.inFlight.removeFirst()
+        guard let first = leadership.appends.inFlight.first, first.index == index else { return }
+        leadership.appends.inFlight.removeFirst()
         let outcome = AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)
         for done in first.done { done(.success(outcome)) }
+    }
+}
+
+/// The batches that a leader has proposed and that are not yet committed.
+struct PendingAppends {
+    struct InFlight {
+        var index: LogIndex
+        var baseOffset: Int64
+        /// Has several elements if a retry arrived before the original was committed.
+        var done: [PartitionAppender.Completion]
+    }
+
+    /// The offset of the next record to be proposed.
+    private(set) var nextOffset: Int64
+    fileprivate(set) var inFlight = Deque<InFlight>()
+    /// The size of the largest batch that a full disk has rejected. Smaller batches are rejected until it fits, or they would overtake it.
+    fileprivate var bytesAwaitingSpace = 0
+
+    init(nextOffset: Int64) { self.nextOffset = nextOffset }
+
+    fileprivate mutating func add(recordCount: Int64, at index: LogIndex, done: @escaping PartitionAppender.Completion) {
+        inFlight.append(InFlight(index: index, baseOffset: nextOffset, done: [done]))
+        nextOffset += recordCount
+    }
+
+    mutating func addMarker(at index: LogIndex, _: MarkerWriter.WriteKey, done: @escaping PartitionAppender.Completion) {
+        add(recordCount: 1, at: index, done: done)
+    }
+
+    mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { nextOffset = end }
+
+    /// Calls `done` when every batch that is now in flight is committed, or has failed.
+    /// - Returns: false if no batch is in flight. `done` is not called then.
+    mutating func awaitAll(_ done: @escaping PartitionAppender.Completion) -> Bool {
+        guard let newest = inFlight.indices.last else { return false }
+        inFlight[newest].done.append(done)
+        return true
     }
 }
 

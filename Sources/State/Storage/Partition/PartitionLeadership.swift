@@ -23,46 +23,21 @@ enum PartitionRole {
 
 /// The state that exists only while this node leads a partition: its uncommitted proposals, and the callers that wait for them.
 ///
-/// It is a class so that an append changes its collections in place, although it is the payload of a ``PartitionRole``.
+/// It is a class so that an append changes its collections in place, although it is the payload of a ``PartitionRole``. Each section
+/// is declared in the file of its part, and only that file can set its fields.
 final class PartitionLeadership {
-    /// A batch that is proposed and not yet committed.
-    struct InFlight {
-        var index: LogIndex
-        var baseOffset: Int64
-        /// Has several elements if a retry arrived before the original was committed.
-        var done: [(Result<AppendOutcome, StorageError>) -> Void]
-    }
-
-    /// A command that is proposed and not yet committed.
-    struct Command {
-        var index: LogIndex
-        var done: (Result<Int64, StorageError>) -> Void
-    }
-
     let epoch: Int32
     /// When this node took over from another leader; nil if it is the partition's first leader.
     private let tookOver: Instant?
-    /// When a batch that the producer may retry was last rejected: for a leadership transfer, a limit or an unverified transaction.
-    var refusedAt: Instant?
-    /// The size of the largest batch that a full disk has rejected. Smaller batches are rejected until it fits, or they would overtake it.
-    var bytesAwaitingSpace = 0
-    /// The offset of the next record to be proposed.
-    var nextOffset: Int64
-    var inFlight = Deque<InFlight>()
-    var commands = Deque<Command>()
-
-    /// The producers that have batches in flight, as they will be when those are committed.
-    var producers: [Int64: ProducerState] = [:]
-    var ages: LogAges
-    /// The log end at the last retention check. Later records stay until the next check, so that imported records with old timestamps can
-    /// be read.
-    var seenByRetention: Int64
-    var rolls = SharedRolls()
+    var appends: PendingAppends
+    var commands = PendingCommands()
+    var producers: PartitionProducers.LeaderState
+    var retention: PartitionRetention.LeaderState
     var compaction = CompactionAgreement.Reports()
     /// The log end when the leadership began.
     let inheritedEnd: Int64
     /// nil until the partition uses tiered storage. The ``Partition`` owns it.
-    weak var archiver: (any PartitionArchiving)?
+    private(set) weak var archiver: (any PartitionArchiving)?
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)
@@ -70,23 +45,17 @@ final class PartitionLeadership {
     init(term: Term, tookOver: Instant?, nextOffset: Int64, at now: Instant) {
         epoch = term.leaderEpoch
         self.tookOver = tookOver
-        self.nextOffset = nextOffset
-        ages = LogAges(end: nextOffset, at: now)
-        seenByRetention = nextOffset
+        appends = PendingAppends(nextOffset: nextOffset)
+        producers = PartitionProducers.LeaderState(end: nextOffset, at: now)
+        retention = PartitionRetention.LeaderState(end: nextOffset)
         inheritedEnd = nextOffset
     }
 
-    /// Calls `done` when every batch that is now in flight is committed, or has failed.
-    /// - Returns: false if no batch is in flight. `done` is not called then.
-    func awaitBatchesInFlight(_ done: @escaping (Result<AppendOutcome, StorageError>) -> Void) -> Bool {
-        guard let newest = inFlight.indices.last else { return false }
-        inFlight[newest].done.append(done)
-        return true
-    }
+    func setArchiver(_ archiver: (any PartitionArchiving)?, _: Partition.WriteKey) { self.archiver = archiver }
 
     func failProposals(with error: StorageError) {
-        for batch in inFlight { for done in batch.done { done(.failure(error)) } }
-        for command in commands { command.done(.failure(error)) }
+        for batch in appends.inFlight { for done in batch.done { done(.failure(error)) } }
+        for command in commands.inFlight { command.done(.failure(error)) }
     }
 
     /// Whether a retry may still close a gap in a producer's sequence, because this leader or its predecessor rejected an earlier batch.
@@ -94,7 +63,7 @@ final class PartitionLeadership {
     /// After `OUT_OF_ORDER_SEQUENCE_NUMBER`, librdkafka starts a new sequence and resends all unacknowledged batches. That would duplicate
     /// those that the log already has.
     func awaitsEarlier(than got: Int32, expected: Int32, at now: Instant) -> Bool {
-        guard let since = refusedAt ?? tookOver, ProducerState.isAhead(got, of: expected) else { return false }
+        guard let since = producers.refusedAt ?? tookOver, ProducerState.isAhead(got, of: expected) else { return false }
         return now - since < Self.retryTimeMax
     }
 

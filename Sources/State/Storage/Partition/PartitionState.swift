@@ -1,5 +1,7 @@
 import ArchiveFormat
+import DequeModule
 import Environment
+import KafkaRecords
 import NIOCore
 import Raft
 import RecordLog
@@ -18,8 +20,8 @@ final class PartitionState {
     let directory: String
     let log: PartitionLog
 
-    var image: PartitionImage
-    var settings: PartitionSettings
+    private(set) var image: PartitionImage
+    private(set) var settings: PartitionSettings
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
@@ -48,6 +50,57 @@ final class PartitionState {
 
     /// For log lines.
     var name: String { "partition \(settings.topicName)-\(settings.place.partition)" }
+
+    // MARK: - Who writes what
+
+    // A `WriteKey` is an empty value that only the file of its part can create. The sections change in place.
+
+    subscript(archive _: ArchivingCommand.WriteKey) -> PartitionArchive {
+        get { image.archive }
+        _modify { yield &image.archive }
+    }
+
+    subscript(arrivals _: PartitionRetention.WriteKey) -> ArrivalTimes {
+        get { image.arrivals }
+        _modify { yield &image.arrivals }
+    }
+
+    subscript(compaction _: CompactionCommand.WriteKey) -> CompactionProgress {
+        get { image.compaction }
+        _modify { yield &image.compaction }
+    }
+
+    subscript(publishing _: PublishingCommand.WriteKey) -> PublishingProgress {
+        get { image.publishing }
+        _modify { yield &image.publishing }
+    }
+
+    func noteBatch(_ header: RecordBatchHeader, opening number: UInt64?, _: PartitionProducers.WriteKey) {
+        image.note(
+            ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional,
+            number: number)
+    }
+
+    func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool, _: MarkerWriter.WriteKey) {
+        image.endTransaction(of: marker, serial: serial, commits: commits)
+    }
+
+    func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) { image.producers.replay(command) }
+    func indexAborted(nextAt offset: Int64, _: AbortIndexer.WriteKey) { image.indexAborted(nextAt: offset) }
+    func configure(_ settings: PartitionSettings, _: Partition.WriteKey) { self.settings = settings }
+
+    // A part that deletes or archives records also updates what other sections say about them.
+    func removeArchived(below offset: Int64, _: PartitionRetention.WriteKey) -> Bool { image.archive.removeBelow(offset) }
+    func forgetAborted(below offset: Int64, _: PartitionRetention.WriteKey) { image.transactions.forgetAborted(below: offset) }
+    func forgetAborted(below offset: Int64, _: CompactionCommand.WriteKey) { image.transactions.forgetAborted(below: offset) }
+    func keepAborted(_ aborted: [AbortedSpan], _: ArchivingCommand.WriteKey) { image.transactions.keep(aborted) }
+
+    // A snapshot, and a restore from the archive, replace all sections.
+    func install(_ image: PartitionImage, _: PartitionIntake.WriteKey) { self.image = image }
+    func install(_ image: PartitionImage, _: ArchivingCommand.WriteKey) { self.image = image }
+
+    /// Any part may raise the level.
+    func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
 
     // MARK: - Offsets
 
@@ -115,7 +168,7 @@ final class PartitionState {
         } catch {
             throw StorageError(error)
         }
-        leadership?.commands.append(PartitionLeadership.Command(index: index, done: done))
+        leadership?.commands.inFlight.append((index, done))
     }
 
     /// Proposes housekeeping. A rejection is only logged, because the next round tries again.
@@ -131,8 +184,8 @@ final class PartitionState {
 
     /// Reports an applied command to its proposer, if this replica proposed it.
     func completeCommand(at index: LogIndex) {
-        guard let leadership, let first = leadership.commands.first, first.index == index else { return }
-        leadership.commands.removeFirst()
+        guard let leadership, let first = leadership.commands.inFlight.first, first.index == index else { return }
+        leadership.commands.inFlight.removeFirst()
         first.done(.success(logStart))
     }
 
@@ -183,6 +236,13 @@ final class PartitionState {
     func search(in copy: ColdSegment) -> LogSearch {
         copy.search(startOffset: logStart, batchBytesMax: log.configuration.limits.searchBytesMax)
     }
+}
+
+/// The commands that a leader has proposed and that are not yet committed.
+struct PendingCommands {
+    fileprivate(set) var inFlight = Deque<(index: LogIndex, done: (Result<Int64, StorageError>) -> Void)>()
+
+    var isEmpty: Bool { inFlight.isEmpty }
 }
 
 /// Holds the last detached search, so that the log can adopt what it has learned before the next one begins.

@@ -65,6 +65,8 @@ package struct CompactionAgreement {
 
 /// The log entry that advances ``CompactionProgress``.
 enum CompactionCommand: PartitionCommand {
+    struct WriteKey { fileprivate init() {} }
+
     /// Since `FeatureLevel.compaction`.
     case noteCleaned(upTo: Int64)
 
@@ -85,13 +87,13 @@ enum CompactionCommand: PartitionCommand {
 
     /// - Returns: whether the entry drops aborted transactions. It is then valid only for the current members: see
     ///   ``Partition/snapshotOnlyThrough``.
-    func replay(on image: inout PartitionImage) -> Bool {
-        let cleanedUpTo = max(image.compaction.cleanedUpTo, offset)
-        let dropsIndexed = image.compaction.cleanedUpTo < min(offset, image.transactions.indexedBelow)
-        let dropsListed = image.transactions.aborted.first.map { $0.lastOffset < cleanedUpTo } ?? false
-        image.compaction.cleanedUpTo = cleanedUpTo
-        image.transactions.forgetAborted(below: cleanedUpTo)
-        image.requireFeatureLevel(FeatureLevel.compaction)
+    func replay(in partition: PartitionState) -> Bool {
+        let cleanedUpTo = max(partition.image.compaction.cleanedUpTo, offset)
+        let dropsIndexed = partition.image.compaction.cleanedUpTo < min(offset, partition.image.transactions.indexedBelow)
+        let dropsListed = partition.image.transactions.aborted.first.map { $0.lastOffset < cleanedUpTo } ?? false
+        partition[compaction: WriteKey()].cleanedUpTo = cleanedUpTo
+        partition.forgetAborted(below: cleanedUpTo, WriteKey())
+        partition.requireFeatureLevel(FeatureLevel.compaction)
         return dropsIndexed || dropsListed
     }
 }

@@ -4,6 +4,18 @@ import Replication
 
 /// Validates the batches of idempotent and transactional producers, and decides when a partition forgets a producer.
 package final class PartitionProducers {
+    struct WriteKey { fileprivate init() {} }
+
+    struct LeaderState {
+        /// The producers that have batches in flight, as they will be when those are committed.
+        fileprivate var pending: [Int64: ProducerState] = [:]
+        fileprivate var ages: LogAges
+        /// When a batch that the producer may retry was last rejected: for a leadership transfer, a limit or an unverified transaction.
+        fileprivate(set) var refusedAt: Instant?
+
+        init(end: Int64, at now: Instant) { ages = LogAges(end: end, at: now) }
+    }
+
     /// What to do with a valid batch.
     enum Admission {
         case append
@@ -18,7 +30,7 @@ package final class PartitionProducers {
     init(_ partition: PartitionState) { self.partition = partition }
 
     /// The producer as it will be when everything in flight is committed.
-    func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers[id] ?? partition.image.producers[id] }
+    func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers.pending[id] ?? partition.image.producers[id] }
 
     /// The transactions that are open in the committed log, in no order.
     package var openTransactions: [(producerID: Int64, epoch: Int16, number: UInt64, offsets: ClosedRange<Int64>)] {
@@ -114,7 +126,7 @@ package final class PartitionProducers {
         guard known.transactionNumber > 0, known.newestOffset < leadership.inheritedEnd else { return }
         guard let transaction = batch.transaction else {
             // If the coordinator is unavailable, the producer retries this batch. Those that it has sent after it are then no gap.
-            leadership.refusedAt = partition.environment.clock.now
+            expectRetry(leadership)
             throw .transactionUnknown
         }
         if transaction < known.transactionNumber { throw .invalidTransactionState }
@@ -150,18 +162,28 @@ package final class PartitionProducers {
                 lastOffset: baseOffset + Int64(batch.recordCount) - 1, timestamp: batch.maxTimestamp), epoch: batch.producerEpoch)
         if batch.isTransactional { state.transactionStart = state.transactionStart ?? baseOffset }
         if let number { state.transactionNumber = number }
-        leadership.producers[batch.producerID] = state
+        leadership.producers.pending[batch.producerID] = state
     }
+
+    func noteProposed(
+        _ end: TransactionEnd, of known: ProducerState?, markerAt offset: Int64, timestamp: Int64, _ leadership: PartitionLeadership
+    ) {
+        var state = known ?? ProducerState(epoch: end.producerEpoch)
+        state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: timestamp)
+        leadership.producers.pending[end.producerID] = state
+    }
+
+    func expectRetry(_ leadership: PartitionLeadership) { leadership.producers.refusedAt = partition.environment.clock.now }
 
     /// Records a committed batch in the image.
     func replayBatch(_ header: RecordBatchHeader, opening number: UInt64?) {
         guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
         batchesOfFormerLeaders.willApply(
             header, to: partition.image.producers[header.producerID], at: partition.environment.clock.now)
-        partition.image.note(
-            ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional,
-            number: number)
+        partition.noteBatch(header, opening: number, WriteKey())
     }
+
+    func replay(_ command: ProducerCommand) { partition.replay(command, WriteKey()) }
 
     /// Forgets what was learned from the entries that a snapshot has replaced.
     func noteSnapshotInstalled() { batchesOfFormerLeaders = BatchesOfFormerLeaders() }
@@ -170,10 +192,10 @@ package final class PartitionProducers {
     /// state has fewer batches if the producer expired in between.
     func dropPendingState(of id: Int64, _ leadership: PartitionLeadership) {
         let known = partition.image.producers[id]
-        guard let pending = leadership.producers[id], pending.batches.last == known?.batches.last,
+        guard let pending = leadership.producers.pending[id], pending.batches.last == known?.batches.last,
             pending.outcomes == known?.outcomes ?? 0, pending.transactionStart == known?.transactionStart
         else { return }
-        leadership.producers[id] = nil
+        leadership.producers.pending[id] = nil
     }
 
     // MARK: - Expiry and eviction
@@ -187,10 +209,10 @@ package final class PartitionProducers {
         refusedBeginnings.forgetOld(at: now)
         batchesOfFormerLeaders.forgetOld(at: now)
         guard let leadership = partition.leadership else { return }
-        leadership.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
-        let silentBelow = leadership.ages.end(atLeast: expiration, before: now)
+        leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
+        let silentBelow = leadership.producers.ages.end(atLeast: expiration, before: now)
         // The batches in flight precede this entry in the log.
-        var horizon = leadership.producers.values.map(\.lastTimestamp).min() ?? .max
+        var horizon = leadership.producers.pending.values.map(\.lastTimestamp).min() ?? .max
         for state in partition.image.producers.states where state.newestOffset >= silentBelow {
             horizon = min(horizon, state.lastTimestamp)
         }
@@ -213,7 +235,7 @@ package final class PartitionProducers {
     func evictIfFull(_ leadership: PartitionLeadership) {
         guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
         let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {
-            leadership.producers[$0.key] ?? $0.value
+            leadership.producers.pending[$0.key] ?? $0.value
         }
         guard !idle.isEmpty else { return }
         if partition.replica.featureLevel >= FeatureLevel.evictionByOffset, partition.mutant != .producersEvictedByTimestamp {

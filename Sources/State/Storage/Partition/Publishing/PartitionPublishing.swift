@@ -26,6 +26,8 @@ package struct PartitionPublishing {
 
 /// The log entry that advances ``PublishingProgress``.
 enum PublishingCommand: PartitionCommand {
+    struct WriteKey { fileprivate init() {} }
+
     /// The other system has stored the records below the offset. Since `FeatureLevel.archive`.
     case notePublished(to: Int64)
 
@@ -44,9 +46,9 @@ enum PublishingCommand: PartitionCommand {
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, value: offset) }
 
-    func replay(on image: inout PartitionImage) {
-        image.publishing.publishedTo = max(image.publishing.publishedTo, offset)
-        image.requireFeatureLevel(FeatureLevel.archive)
+    func replay(in partition: PartitionState) {
+        partition[publishing: WriteKey()].publishedTo = max(partition.image.publishing.publishedTo, offset)
+        partition.requireFeatureLevel(FeatureLevel.archive)
     }
 }
 

@@ -25,7 +25,7 @@ struct OffsetLookup {
         }
         guard partition.mutant != .readUnconfirmed else { return resolve(query, done) }
         // A quorum that commits the batches in flight also confirms the leadership.
-        let isWaiting = leadership.awaitBatchesInFlight { appended in
+        let isWaiting = leadership.appends.awaitAll { appended in
             if case .failure(let error) = appended { return done(.failure(error)) }
             resolve(query, done)
         }

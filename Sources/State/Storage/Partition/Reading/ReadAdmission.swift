@@ -39,7 +39,7 @@ struct ReadAdmission {
     // MARK: - The leader
 
     private func admitAsLeader(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
-        let logEnd = try partition.requireLeadership(currentLeaderEpoch: request.currentLeaderEpoch).nextOffset
+        let logEnd = try partition.requireLeadership(currentLeaderEpoch: request.currentLeaderEpoch).appends.nextOffset
         var outcome = emptyOutcome
         if let diverging = try divergingEpoch(request, logEnd: logEnd) {
             outcome.divergingEpoch = diverging

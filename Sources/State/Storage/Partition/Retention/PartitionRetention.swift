@@ -40,6 +40,18 @@ enum RetentionCommand: PartitionCommand {
 
 /// Deletes a partition's old records. The leader logs the new log start offset, and each replica then erases the records from its disk.
 package struct PartitionRetention {
+    struct WriteKey { fileprivate init() {} }
+
+    struct LeaderState {
+        /// The log end at the last check. Later records stay until the next one, so that imported records with old timestamps can be read.
+        fileprivate var checkedEnd: Int64
+        fileprivate var rolls = SharedRolls()
+
+        init(end: Int64) { checkedEnd = end }
+
+        mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { checkedEnd = end }
+    }
+
     let partition: PartitionState
 
     private var log: PartitionLog { partition.log }
@@ -72,8 +84,8 @@ package struct PartitionRetention {
         guard let leadership = partition.leadership, leadership.commands.isEmpty else { return }
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
-            oldBelow: isPressed ? .max : leadership.seenByRetention, arrival: partition.image.arrivals.time(below:))
-        if !isPressed { leadership.seenByRetention = partition.highWatermark }
+            oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
+        if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         if let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
@@ -152,7 +164,7 @@ package struct PartitionRetention {
 
     /// See ``SharedRolls``.
     func proposeRollIfDue() {
-        guard partition.leadership?.rolls.isDue(for: log) == true, partition.replica.featureLevel >= FeatureLevel.sharedRolls,
+        guard partition.leadership?.retention.rolls.isDue(for: log) == true, partition.replica.featureLevel >= FeatureLevel.sharedRolls,
             !partition.replica.members.isEmpty
         else { return }
         partition.proposeQuietly(RetentionCommand.rollSegment)
@@ -165,7 +177,7 @@ package struct PartitionRetention {
         case .advanceLogStart(let offset): advanceLogStart(to: min(offset, partition.highWatermark))
         case .rollSegment: log.closeLastSegment(ifStartingBelow: .max)
         case .noteArrival(let time):
-            partition.image.arrivals.note(time, at: log.endOffset)
+            partition[arrivals: WriteKey()].note(time, at: log.endOffset)
             log.closeUntimed(at: time, arrival: partition.image.arrivals.time(below:))
         }
     }
@@ -173,12 +185,12 @@ package struct PartitionRetention {
     /// Drops the records below an offset, and everything that the image says about them. Only replay may call it.
     func advanceLogStart(to offset: Int64) {
         let deleted = partition.image.archive.names(within: 0..<max(0, offset))
-        if partition.image.archive.removeBelow(offset) { partition.leadership?.archiver?.handle(.objectsDeleted(deleted)) }
+        if partition.removeArchived(below: offset, WriteKey()) { partition.leadership?.archiver?.handle(.objectsDeleted(deleted)) }
         log.advanceLogStart(to: offset)
         let logStart = partition.logStart
         log.forgetEpochs(below: logStart)
-        partition.image.arrivals.removeBelow(logStart)
-        partition.image.transactions.forgetAborted(below: logStart)
+        partition[arrivals: WriteKey()].removeBelow(logStart)
+        partition.forgetAborted(below: logStart, WriteKey())
         partition.waiters.wakeAll()
     }
 

@@ -8,6 +8,8 @@ import Replication
 /// A snapshot that this replica is receiving. Its records are appended to a separate log, the *stage*, whose segments move into the
 /// partition when all have arrived. Until then the partition is unaffected, and may even catch up without the snapshot.
 final class PartitionIntake: SnapshotIntake {
+    struct WriteKey { fileprivate init() {} }
+
     let mark: SnapshotMark
     private var snapshot: PartitionSnapshot
     private let snapshotter: PartitionSnapshotter
@@ -239,7 +241,7 @@ final class PartitionIntake: SnapshotIntake {
         guard let result = outcome.detail as? InstallResult else { violated("a partition's snapshot must carry the log's result") }
         partition.log.finishInstall(result, logSnapshot, of: stage)
         invariant(!partition.isLeading, "a leader must not receive a snapshot")
-        partition.image = snapshot.image
+        partition.install(snapshot.image, WriteKey())
         snapshotter.producers.noteSnapshotInstalled()
         partition.waiters.wakeAll()
     }

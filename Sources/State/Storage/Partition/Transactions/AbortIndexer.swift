@@ -22,6 +22,8 @@ enum AbortIndexCommand: PartitionCommand {
 /// Moves a partition's older aborted transactions from its image to index files next to its segments. ``AbortIndexLookup`` reads those
 /// files.
 final class AbortIndexer {
+    struct WriteKey { fileprivate init() {} }
+
     private let partition: PartitionState
     private let lookup: AbortIndexLookup
     /// The number of proposals and lookups that the next ``AbortIndexCommand/indexAborted`` must wait for.
@@ -55,7 +57,7 @@ final class AbortIndexer {
     /// Replays ``AbortIndexCommand/indexAborted``.
     static func replayIndexing(in partition: PartitionState) {
         let (before, log) = (partition.image.transactions, partition.log)
-        partition.image.indexAborted(nextAt: log.endOffset)
+        partition.indexAborted(nextAt: log.endOffset, WriteKey())
         log.closeLastSegment(ifStartingBelow: .max)
         let files = log.abortIndexFiles(startingIn: before.indexedBelow..<partition.image.transactions.indexedBelow)
         guard !files.isEmpty else { return }

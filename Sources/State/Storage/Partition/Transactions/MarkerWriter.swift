@@ -37,10 +37,10 @@ struct MarkerCommand {
     var batch: ByteBuffer
 
     /// Records the marker in the image, after it is appended.
-    func replay(_ header: RecordBatchHeader, on image: inout PartitionImage) {
+    func replay(_ header: RecordBatchHeader, in partition: PartitionState) {
         do throws(RecordsError) {
             let commits = if case .commit = try RecordBatch(parsing: batch).controlMarker() { true } else { false }
-            image.endTransaction(of: header, serial: serial, commits: commits)
+            partition.endTransaction(of: header, serial: serial, commits: commits, MarkerWriter.WriteKey())
         } catch {
             violated("a transaction marker that a leader wrote must be valid: \(error)")
         }
@@ -60,6 +60,8 @@ extension MarkerCommand: PartitionCommand {
 
 /// Writes the markers that end transactions in a partition, exactly once for each transaction.
 struct MarkerWriter {
+    struct WriteKey { fileprivate init() {} }
+
     typealias Completion = (Result<Void, StorageError>) -> Void
 
     let partition: PartitionState
@@ -106,7 +108,7 @@ struct MarkerWriter {
     private func proposeMarker(
         for end: TransactionEnd, _ known: ProducerState?, _ leadership: PartitionLeadership, _ done: @escaping Completion
     ) throws(StorageError) {
-        let (now, offset) = (partition.environment.clock.wallTime.milliseconds, leadership.nextOffset)
+        let (now, offset) = (partition.environment.clock.wallTime.milliseconds, leadership.appends.nextOffset)
         let command = MarkerCommand(serial: end.serial, batch: Self.marker(for: end, at: offset, epoch: leadership.epoch, timestamp: now))
         let index: LogIndex
         do throws(ProposalRefused) {
@@ -114,18 +116,15 @@ struct MarkerWriter {
         } catch {
             throw StorageError(error)
         }
-        var state = known ?? ProducerState(epoch: end.producerEpoch)
-        state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: now)
-        leadership.producers[end.producerID] = state
-        leadership.nextOffset = offset + 1
+        producers.noteProposed(end, of: known, markerAt: offset, timestamp: now, leadership)
         // `PartitionAppender.apply` calls `done` when the entry is committed.
-        leadership.inFlight.append(PartitionLeadership.InFlight(index: index, baseOffset: offset, done: [{ done($0.map { _ in }) }]))
+        leadership.appends.addMarker(at: index, WriteKey()) { done($0.map { _ in }) }
     }
 
     /// The marker is committed or in flight.
     private func respondToRetry(of end: TransactionEnd, _ leadership: PartitionLeadership, _ done: @escaping Completion) {
         let isCommitted = (partition.image.producers[end.producerID]?.outcomes ?? 0) >= end.serial
-        if isCommitted || !leadership.awaitBatchesInFlight({ done($0.map { _ in }) }) { done(.success(())) }
+        if isCommitted || !leadership.appends.awaitAll({ done($0.map { _ in }) }) { done(.success(())) }
     }
 
     /// This replica has no records of the transaction, but already some of the next one. A newer leader might have both, so confirm the
