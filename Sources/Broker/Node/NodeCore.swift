@@ -24,6 +24,8 @@ package final class NodeCore: CoreBody {
     let secondCluster: SecondClusterWatch?
     let historyExchange: HistoryExchange?
     let historyRepair: HistoryRepair
+    let clusterEpoch: ClusterEpoch
+    let archiveFlushes: ArchiveFlushes
     private let steering: ReplicaSteering
 
     package var index: Int { context.index }
@@ -41,25 +43,29 @@ package final class NodeCore: CoreBody {
         let isHome = context.isHome
         self.context = context
 
-        opener = ReplicaOpener(context, unopened: node.recovered)
+        opener = ReplicaOpener(context, history: node.history, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = PartitionFeatures()
-        leftovers = LeftoverCleaner(context, unopened: node.recovered, at: now)
-        let archive = ArchiveUploader(context, features: features)
-        let store = node.gateway.archive.store
-        let metadata = isHome ? MetadataHost(context, opener: opener) : nil
+        leftovers = LeftoverCleaner(context, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
+        let (archiveStatus, store) = (node.gateway.archive, node.gateway.archive.store)
+        (clusterEpoch, archiveFlushes) = (ClusterEpoch(node), archiveStatus.flushes)
+        let archive = ArchiveUploader(context, status: archiveStatus, features: features)
+        let homeStore = isHome ? store : nil
+        let metadata = isHome ? MetadataHost(context, node: node, opener: opener) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
-        let heartbeats = isHome ? PeerHeartbeats(context) : nil
-        historyExchange = heartbeats.map { HistoryExchange(context, heartbeats: $0) }
+        let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
+        historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
         secondCluster = isHome ? SecondClusterWatch(node) : nil
-        historyRepair = HistoryRepair(context, leftovers: leftovers)
-        diskWatch = isHome ? DiskWatch(context) : nil
+        historyRepair = HistoryRepair(context, node: node, leftovers: leftovers)
+        diskWatch = isHome ? DiskWatch(context, node: node) : nil
         selfRepair = SelfRepair(context, link: RepairLink(node, core: index), unopened: node.recovered, at: now)
         publisher = TopicPublisher(context, features: features)
+        let fullDisk = FullDiskReporter(context) { node.note(waitsForSpace: $0, on: index) }
         recoverySteps = RecoverySteps(context)
-        coordinators = CoordinatorHost(context, opener: opener)
+        coordinators = CoordinatorHost(context, node: node, opener: opener)
         partitions = PartitionHost(
-            context, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers, archive: archive)
+            context, history: node.history, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers,
+            archive: archive)
         steering = ReplicaSteering(
             context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers),
             laggingReplicas: LaggingReplicaAnnouncer(node.sync), at: now)
@@ -70,7 +76,7 @@ package final class NodeCore: CoreBody {
             isHome ? PeerAddressUpdater(node) : nil,
             isHome ? SecurityLog(node) : nil,
             LeaderRankUpdater(context),
-            ThrottleUpdater(context),
+            ThrottleUpdater(context, throttled: node.throttled),
             partitions,
             isHome ? MetadataCheckpointer(context.replication) : nil,
             isHome ? JournalEraser(node, at: now) : nil,
@@ -87,8 +93,12 @@ package final class NodeCore: CoreBody {
             heartbeats,
             historyExchange,
             historyRepair,
-            heartbeats.map { NodeRegistration(context, heartbeats: $0) },
-            heartbeats.map { PresenceWatch(context, heartbeats: $0) },
+            heartbeats.map { NodeRegistration(context, node: node, heartbeats: $0) },
+            heartbeats.map {
+                PresenceWatch(
+                    context, nodes: node.nodes, leaders: node.gateway.leaders, health: node.gateway.health, gateways: node.gateway.inboxes,
+                    heartbeats: $0)
+            },
             isHome ? ControllerTimerStep(context.gateway) : nil,
             steering,
 
@@ -96,27 +106,27 @@ package final class NodeCore: CoreBody {
 
             // Background work comes last, so that it does not delay the responses.
             leftovers,
-            LogRetention(context, features: features, at: now),
+            LogRetention(context, archive: archiveStatus, health: node.gateway.health, features: features, at: now),
             LogCompactor(context, troubles: node.gateway.health.compaction, features: features, at: now),
             selfRepair,
             try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
-            isHome ? store.map { ArchiveOwnerWatch(context, store: $0) } : nil,
-            isHome ? store.map { ArchiveMarker(context, store: $0) } : nil,
-            isHome ? store.map { OwnerHeartbeatWriter(context, store: $0) } : nil,
+            homeStore.map { ArchiveOwnerWatch(context, status: archiveStatus, health: node.gateway.health, store: $0) },
+            homeStore.map { ArchiveMarker(context, status: archiveStatus, store: $0) },
+            homeStore.map { OwnerHeartbeatWriter(context, status: archiveStatus, store: $0) },
             isHome ? RestoreWatch(context) : nil,
-            isHome ? store.map { ClusterArchiver(context, store: $0) } : nil,
+            homeStore.map { ClusterArchiver(context, status: archiveStatus, store: $0) },
             archive,
-            store.map { OffsetExporter(context, store: $0) },
+            store.map { OffsetExporter(context, status: archiveStatus, store: $0) },
             publisher,
             recoverySteps,
-            isHome ? RecoveryPointTaker(context) : nil,
-            ArchiveAuditor(context, features: features),
+            isHome ? RecoveryPointTaker(context, status: archiveStatus) : nil,
+            ArchiveAuditor(context, status: archiveStatus, features: features),
             MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
             isHome ? FirstUserLog(node) : nil,
             secondCluster,
             HealthWatch(context, health: node.gateway.health.cores),
             StallReporter(context),
-            FullDiskReporter(context),
+            fullDisk,
         ])
 
         try metadata?.open()
@@ -157,18 +167,5 @@ package final class NodeCore: CoreBody {
         }
         partitions.openPostponed(of: image)
         opener.forgetPostponed()
-    }
-}
-
-extension CoreContext {
-    /// Creates the parts of a core, with no Raft groups and no connections.
-    fileprivate init(_ index: Int, of node: Node) {
-        let engine = EmbeddedEngine(archiver: PartitionArchiver.self)
-        let replication = ReplicationCore(
-            index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
-            journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
-            mutant: node.configuration.mutant)
-        let gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget, router: .allAPIs)
-        self.init(node: node, index: index, replication: replication, gateway: gateway, engine: engine)
     }
 }

@@ -19,17 +19,20 @@ final class ArchiveAuditor: CoreService {
     private static let lookAhead = 100
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let features: PartitionFeatures
     private var next = Instant.origin
     private var isRunning = false
     private var reported: String?
 
-    init(_ context: CoreContext, features: PartitionFeatures) { (self.context, self.features) = (context, features) }
+    init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
+        (self.context, self.status, self.features) = (context, status, features)
+    }
 
     private var auditInterval: Duration { context.limits.archive.auditInterval }
 
     func turn(at now: Instant) -> Instant? {
-        guard features.usesArchive || reported != nil, let store = context.node.gateway.archive.store else { return nil }
+        guard features.usesArchive || reported != nil, let store = status.store else { return nil }
         guard now >= next else { return next }
         next = now + Self.interval
         // In an archive that the cluster does not own, objects are expected to go, and ``ArchiveOwnerWatch`` has the remedy.

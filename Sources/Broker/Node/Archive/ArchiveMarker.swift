@@ -29,6 +29,7 @@ final class ArchiveMarker: CoreService {
     private static let troubleKey = "mark"
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let store: OwnedArchive
     private let participant: Int
     private var random: SeededRandom
@@ -41,18 +42,17 @@ final class ArchiveMarker: CoreService {
     /// The writes that the mark in the store stands for.
     private var publishedWrites = 0
 
-    init(_ context: CoreContext, store: OwnedArchive) {
-        (self.context, self.store) = (context, store)
-        participant = context.node.gateway.archive.flushes.addParticipant()
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, self.store) = (context, status, store)
+        participant = status.flushes.addParticipant()
         random = context.environment.random(for: "archive marks")
     }
 
     func turn(at now: Instant) -> Instant? {
-        let archive = context.node.gateway.archive
-        let serial = archive.flushes.serial(at: now)
+        let serial = status.flushes.serial(at: now)
         guard now >= next || serial != nil else { return next }
         next = now + Self.interval
-        let writes = archive.clusterWrites
+        let writes = status.clusterWrites
         if context.gateway.controller?.isLeading != true || store.scope == nil {
             (committed, publishedWrites) = (Changes(writes: writes), writes)
         }
@@ -70,14 +70,14 @@ final class ArchiveMarker: CoreService {
         }
         if let serial {
             let (open, isFailing) = (writes == publishedWrites ? 0 : 1, pause.failures > 0)
-            archive.flushes.note(isFailing ? .init(failing: open) : .init(waiting: open), serial: serial, from: participant)
+            status.flushes.note(isFailing ? .init(failing: open) : .init(waiting: open), serial: serial, from: participant)
         }
         return next
     }
 
     private func changes(writes: Int) -> Changes {
         guard writes != committed.writes || committed.living != nil else { return committed }
-        return Changes(writes: writes, living: context.node.nodes.presence(seenBy: context.nodeID).living)
+        return Changes(writes: writes, living: context.liveCluster.presence.living)
     }
 
     // MARK: - Deciding
@@ -165,7 +165,7 @@ final class ArchiveMarker: CoreService {
 
     private func noteOutcome(_ failure: String?) {
         guard failure != nil || pause.failures > 0 else { return }
-        context.node.gateway.archive.note(trouble: failure, of: Self.troubleKey)
+        status.note(trouble: failure, of: Self.troubleKey)
         guard let failure else { return pause.reset() }
         if pause.failures == 0 { context.environment.log(.warning, failure) }
         pausedUntil = context.environment.clock.now + pause.failed()

@@ -36,6 +36,8 @@ final class ArchiveOwnerWatch: CoreService {
     private static let problemKey = "archive owner"
 
     private let context: CoreContext
+    private let status: ArchiveStanding
+    private let health: NodeHealth
     private let store: OwnedArchive
     private let participant: Int
     private var next = Instant.origin
@@ -48,9 +50,9 @@ final class ArchiveOwnerWatch: CoreService {
     /// The latest flush for which a check has begun.
     private var flushSerial = 0
 
-    init(_ context: CoreContext, store: OwnedArchive) {
-        (self.context, self.store) = (context, store)
-        participant = context.node.gateway.archive.flushes.addParticipant()
+    init(_ context: CoreContext, status: ArchiveStanding, health: NodeHealth, store: OwnedArchive) {
+        (self.context, self.status, self.health, self.store) = (context, status, health, store)
+        participant = status.flushes.addParticipant()
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -59,7 +61,7 @@ final class ArchiveOwnerWatch: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        let serial = status.flushes.serial(at: now)
         let isFlushNew = serial ?? 0 > flushSerial && !check.isRunning
         guard now >= next || isFlushNew else { return next }
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
@@ -70,7 +72,7 @@ final class ArchiveOwnerWatch: CoreService {
         if isFlushNew { flushSerial = serial ?? 0 }
         if isFlushNew && neededSince != nil || isCheckDue(standing, isFlushing: serial != nil, at: now) { beginCheck() }
         report(standing, at: now)
-        if serial != nil { context.node.gateway.archive.flushes.note(flushProgress(image), serial: flushSerial, from: participant) }
+        if serial != nil { status.flushes.note(flushProgress(image), serial: flushSerial, from: participant) }
         return next
     }
 
@@ -97,9 +99,8 @@ final class ArchiveOwnerWatch: CoreService {
     private func flushProgress(_ image: MetadataImage) -> ArchiveFlushes.Progress {
         guard neededSince != nil else { return ArchiveFlushes.Progress() }
         guard !check.isRunning else { return ArchiveFlushes.Progress(waiting: 1) }
-        let shared = context.node.gateway
-        let hasLeaders = shared.leaders.leader(of: .metadata) != nil && shared.health.leaderlessShards(image) == 0
-        return ArchiveFlushes.Progress(failing: check.failure == nil && shared.archive.obstacle == nil && hasLeaders ? 0 : 1)
+        let hasLeaders = context.liveCluster.leader(of: .metadata) != nil && health.leaderlessShards(image) == 0
+        return ArchiveFlushes.Progress(failing: check.failure == nil && status.obstacle == nil && hasLeaders ? 0 : 1)
     }
 
     private func adopt(_ image: MetadataImage, at now: Instant) {
@@ -149,7 +150,7 @@ final class ArchiveOwnerWatch: CoreService {
             (obstacle, current) = isCertain ? (obstacle, problem(with: standing)) : (nil, nil)
         case .owned, .foreign, .misplaced: break
         }
-        context.node.gateway.archive.note(obstacle: obstacle)
+        status.note(obstacle: obstacle)
         guard current != problem else { return }
         if let current {
             context.environment.log(.error, "\(current.text): \(current.remedy)")

@@ -8,6 +8,7 @@ import TieredStorage
 /// Runs the tiered storage jobs of the partitions that this core leads, a few at a time and the most urgent first.
 final class ArchiveUploader: CoreService {
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let features: PartitionFeatures
     private let participant: Int
     private var nextRound = Instant.origin
@@ -18,15 +19,15 @@ final class ArchiveUploader: CoreService {
     private var running = (jobs: 0, bytes: Int64(0))
     let sweeper: SweeperWithoutManifest
 
-    init(_ context: CoreContext, features: PartitionFeatures) {
-        self.context = context
+    init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
+        (self.context, self.status) = (context, status)
         sweeper = SweeperWithoutManifest(context)
         self.features = features
-        participant = context.node.gateway.archive.flushes.addParticipant()
+        participant = status.flushes.addParticipant()
     }
 
     func turn(at now: Instant) -> Instant? {
-        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        let serial = status.flushes.serial(at: now)
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
         guard features.usesArchive || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
@@ -38,7 +39,7 @@ final class ArchiveUploader: CoreService {
     private var access: ArchiveAccess? {
         // After a restart, the feature level may be older than the cluster's, and the node would not check who owns the archive.
         guard context.hasCaughtUp || context.replication.featureLevel >= FeatureLevel.archiveManifest else { return nil }
-        return context.node.gateway.archive.access
+        return status.access
     }
 
     private func beginRound(at now: Instant) {
@@ -53,7 +54,7 @@ final class ArchiveUploader: CoreService {
         let reports = archived.filter(\.isLeading).compactMap { partition in
             partition.archiveReport.map { (topic: partition.settings.topicName, report: $0) }
         }
-        context.node.gateway.archive.note(reports, ofCore: context.index)
+        status.note(reports, ofCore: context.index)
     }
 
     private func enqueue(_ partitions: [Partition], at now: Instant, _ access: ArchiveAccess) {
@@ -101,7 +102,7 @@ final class ArchiveUploader: CoreService {
             case .failing: progress.failing += 1
             }
         }
-        context.node.gateway.archive.flushes.note(progress, serial: serial, from: participant)
+        status.flushes.note(progress, serial: serial, from: participant)
         if let access, progress.flushed.count < led.count { enqueue(led, at: now, access) }
     }
 }

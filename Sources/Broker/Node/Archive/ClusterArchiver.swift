@@ -39,6 +39,7 @@ final class ClusterArchiver: CoreService {
     private static let deletionsMax = 100_000
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let store: OwnedArchive
     private let participant: Int
     private var next = Instant.origin
@@ -51,10 +52,10 @@ final class ClusterArchiver: CoreService {
     /// The latest flush, and the version of the metadata when it began.
     private var flushing = (serial: 0, version: UInt64(0))
 
-    init(_ context: CoreContext, store: OwnedArchive) {
-        (self.context, self.store) = (context, store)
-        participant = context.node.gateway.archive.flushes.addParticipant()
-        if let image = context.node.metadataCheckpoint?.image { noteTopics(of: image) }
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, self.store) = (context, status, store)
+        participant = status.flushes.addParticipant()
+        if let image = context.imageAtStart { noteTopics(of: image) }
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -67,7 +68,7 @@ final class ClusterArchiver: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        let serial = status.flushes.serial(at: now)
         guard now >= next || serial ?? 0 > flushing.serial else { return next }
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
         guard let controller = context.gateway.controller else { return next }
@@ -76,8 +77,10 @@ final class ClusterArchiver: CoreService {
         if leadership?.term != (isLeading ? controller.replica.term : nil) {
             leadership?.sweeper.stop()
             let term = controller.replica.term
-            leadership = isLeading ? Leadership(term: term, since: now, sweeper: DeletedTopicSweeper(context, store: store)) : nil
-            context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
+            leadership =
+                isLeading
+                ? Leadership(term: term, since: now, sweeper: DeletedTopicSweeper(context, status: status, store: store)) : nil
+            status.note(trouble: nil, of: Self.troubleKey)
         }
         if topicsVersion != image.version { noteTopics(of: image) }
         if let serial, serial > flushing.serial {
@@ -93,7 +96,7 @@ final class ClusterArchiver: CoreService {
             leadership.sweeper.turn(at: now)
             if !isBusy, now >= leadership.pausedUntil { startJob(image, leadership) }
         }
-        if let serial { context.node.gateway.archive.flushes.note(flushProgress, serial: serial, from: participant) }
+        if let serial { status.flushes.note(flushProgress, serial: serial, from: participant) }
         return next
     }
 
@@ -110,7 +113,7 @@ final class ClusterArchiver: CoreService {
 
     private var flushProgress: ArchiveFlushes.Progress {
         guard let leadership, !topics.isEmpty, leadership.written?.version ?? 0 < flushing.version else { return ArchiveFlushes.Progress() }
-        let isFailing = leadership.pause.failures > 0 || context.node.gateway.archive.obstacle != nil
+        let isFailing = leadership.pause.failures > 0 || status.obstacle != nil
         return ArchiveFlushes.Progress(waiting: isFailing ? 0 : 1, failing: isFailing ? 1 : 0)
     }
 
@@ -124,14 +127,14 @@ final class ClusterArchiver: CoreService {
             let deleted = deletions.filter(\.isRecent).map(\.topic)
             // A cluster with a mark has had an archive, so the operator has deleted its id in order to begin a new one.
             let isConfirmed = ArchiveMark(in: image) != nil || broker[BrokerConfigs.archiveTakeoverEpoch] == 0
-            let hasObjects = context.node.gateway.archive.hasObjects
-            let mayLackReports = context.node.hadEarlierLife && context.environment.clock.now - leadership.since < Self.reportTimeMax
+            let hasObjects = status.hasObjects
+            let mayLackReports = context.hadEarlierLife && context.environment.clock.now - leadership.since < Self.reportTimeMax
             guard isConfirmed || hasObjects || !mayLackReports else { return }
             let claim = ArchiveClaim(for: "\(image.clusterID)", topics: ours, deleted: deleted, expectsObjects: !isConfirmed && hasObjects)
             if !ours.isEmpty || !deleted.isEmpty { make(claim, for: "\(image.clusterID)", leadership.term) }
         } else {
             // ``ArchiveOwnerWatch`` reports why.
-            context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
+            status.note(trouble: nil, of: Self.troubleKey)
         }
     }
 
@@ -140,7 +143,7 @@ final class ClusterArchiver: CoreService {
         isBusy = false
         guard leadership?.term == term else { return }
         if let failure, leadership?.pause.failures == 0 { context.environment.log(.warning, failure) }
-        context.node.gateway.archive.note(trouble: failure, of: Self.troubleKey)
+        status.note(trouble: failure, of: Self.troubleKey)
         if failure == nil {
             leadership?.pause.reset()
         } else if let pause = leadership?.pause.failed() {
@@ -217,7 +220,7 @@ final class ClusterArchiver: CoreService {
                 if let outcome = written.outcome {
                     current.sweeper.adopt(outcome.deletedTopics, ownerEpoch: ownerEpoch, forgetting: swept)
                     logAbandoned(outcome.abandoned)
-                    if outcome.hasChanged { context.node.gateway.archive.noteClusterWrite() }
+                    if outcome.hasChanged { status.noteClusterWrite() }
                 }
                 finish(term, failure: nil)
             case .failure(let error):

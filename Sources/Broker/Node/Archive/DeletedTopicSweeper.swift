@@ -26,6 +26,7 @@ final class DeletedTopicSweeper {
     private static let troubleKey = "deleted topics"
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let store: OwnedArchive
     private var pending: [Pending] = []
     private var ownerEpoch: UInt32 = 0
@@ -34,7 +35,9 @@ final class DeletedTopicSweeper {
     /// The ids of the topics that the manifest no longer has to list.
     private(set) var swept: Set<String> = []
 
-    init(_ context: CoreContext, store: OwnedArchive) { (self.context, self.store) = (context, store) }
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, self.store) = (context, status, store)
+    }
 
     /// Takes the deleted topics of a manifest that has just been written.
     /// - Parameter dropped: the swept topics that it no longer lists.
@@ -48,7 +51,7 @@ final class DeletedTopicSweeper {
 
     func stop() {
         isStopped = true
-        context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey)
+        status.note(trouble: nil, of: Self.troubleKey)
     }
 
     func turn(at now: Instant) {
@@ -85,7 +88,7 @@ final class DeletedTopicSweeper {
         case .failed(let failure):
             let text = "cannot remove the objects of the deleted topic \(topic.name) from the archive, will retry: \(failure)"
             if pending[index].pause.failures == 0 { context.environment.log(.warning, text) }
-            context.node.gateway.archive.note(trouble: text, of: Self.troubleKey)
+            status.note(trouble: text, of: Self.troubleKey)
             let pause = pending[index].pause.failed()
             pending[index].due = now + pause
             return
@@ -99,7 +102,7 @@ final class DeletedTopicSweeper {
         case .done:
             pending[index] = Pending(topic: topic, due: now + context.limits.archive.secondSweepDelay, isSweptOnce: true)
         }
-        if pending.allSatisfy({ $0.pause.failures == 0 }) { context.node.gateway.archive.note(trouble: nil, of: Self.troubleKey) }
+        if pending.allSatisfy({ $0.pause.failures == 0 }) { status.note(trouble: nil, of: Self.troubleKey) }
         turn(at: now)
     }
 }

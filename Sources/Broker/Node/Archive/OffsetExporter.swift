@@ -50,6 +50,7 @@ final class OffsetExporter: CoreService {
     private static let failuresReported = 3
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let archive: OwnedArchive
     private let participant: Int
     private var next = Instant.origin
@@ -71,10 +72,10 @@ final class OffsetExporter: CoreService {
     private var nextAudit: Instant
     private var isLossReported = false
 
-    init(_ context: CoreContext, store: OwnedArchive) {
-        (self.context, archive) = (context, store)
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, archive) = (context, status, store)
         nextAudit = context.environment.clock.now + context.limits.archive.auditInterval
-        participant = context.node.gateway.archive.flushes.addParticipant()
+        participant = status.flushes.addParticipant()
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { archived = nil }
@@ -84,7 +85,7 @@ final class OffsetExporter: CoreService {
     private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.hasCaughtUp && !archive.standing.isBarred }
 
     func turn(at now: Instant) -> Instant? {
-        let serial = context.node.gateway.archive.flushes.serial(at: now)
+        let serial = status.flushes.serial(at: now)
         guard now >= next || serial ?? 0 > flushSerial && !isWriting else { return next }
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
         if !isWriting {
@@ -95,10 +96,10 @@ final class OffsetExporter: CoreService {
         }
         if serial != nil {
             // While the cluster is claiming the archive, the round has to wait for the outcome.
-            let isClaiming = !mayWrite && archived?.isEmpty == false && context.node.gateway.archive.obstacle == nil
+            let isClaiming = !mayWrite && archived?.isEmpty == false && status.obstacle == nil
             let progress = ArchiveFlushes.Progress(
                 waiting: isWriting || isClaiming ? 1 : 0, failing: !isWriting && pause.failures > 0 ? 1 : 0)
-            context.node.gateway.archive.flushes.note(progress, serial: flushSerial, from: participant)
+            status.flushes.note(progress, serial: flushSerial, from: participant)
         }
         return next
     }
@@ -239,7 +240,7 @@ final class OffsetExporter: CoreService {
     private var problemKey: String { "offset files \(context.index)" }
 
     private func succeed() {
-        if pause.failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: nil, of: problemKey) }
+        if pause.failures >= Self.failuresReported { status.note(trouble: nil, of: problemKey) }
         if isLossReported { context.problems.set(problemKey, nil) }
         isLossReported = false
         pause.reset()
@@ -255,7 +256,7 @@ final class OffsetExporter: CoreService {
         let text = "committed offsets cannot be copied into the archive: \(failure)"
         if pause.failures == 0 { context.environment.log(.warning, text) }
         nextRound = context.environment.clock.now + pause.failed()
-        if pause.failures >= Self.failuresReported { context.node.gateway.archive.note(trouble: text, of: problemKey) }
+        if pause.failures >= Self.failuresReported { status.note(trouble: text, of: problemKey) }
     }
 
     /// Blocks.

@@ -1,3 +1,4 @@
+import TieredStorage
 import ArchiveFormat
 import ClusterMetadata
 import Environment
@@ -11,17 +12,18 @@ final class OwnerHeartbeatWriter: CoreService {
     private static let troubleKey = "heartbeat"
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let store: OwnedArchive
     private let interval: Duration
     /// nil while a write is running.
     private var due: Instant?
     private var failures = 0
 
-    init(_ context: CoreContext, store: OwnedArchive) {
-        (self.context, self.store) = (context, store)
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, self.store) = (context, status, store)
         interval = context.limits.archive.heartbeatInterval
         // A cluster that was started from a backup needs a moment to find that out, and should write nothing until then.
-        due = context.node.hadEarlierLife ? context.environment.clock.now + interval : .origin
+        due = context.hadEarlierLife ? context.environment.clock.now + interval : .origin
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -55,6 +57,6 @@ final class OwnerHeartbeatWriter: CoreService {
         failures = failure == nil ? 0 : failures + 1
         let text = failure.map { "cannot write the archive's heartbeat, so a restore would not notice that this cluster is running: \($0)" }
         if let text, failures == 1 { context.environment.log(.warning, text) }
-        context.node.gateway.archive.note(trouble: failures >= Self.failuresReported ? text : nil, of: Self.troubleKey)
+        status.note(trouble: failures >= Self.failuresReported ? text : nil, of: Self.troubleKey)
     }
 }

@@ -37,6 +37,7 @@ final class RecoveryPointTaker: CoreService {
     private static let patience: Duration = .seconds(300)
 
     private let context: CoreContext
+    private let status: ArchiveStanding
     private let participant: Int
     private var random: SeededRandom
     private var duty: Duty?
@@ -46,9 +47,9 @@ final class RecoveryPointTaker: CoreService {
     private var stalled: String?
     private var loss: String?
 
-    init(_ context: CoreContext) {
-        self.context = context
-        participant = context.node.gateway.archive.flushes.addParticipant()
+    init(_ context: CoreContext, status: ArchiveStanding) {
+        (self.context, self.status) = (context, status)
+        participant = status.flushes.addParticipant()
         random = context.environment.random(for: "recovery points")
     }
 
@@ -59,13 +60,12 @@ final class RecoveryPointTaker: CoreService {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { hasTopics = nil }
 
     func turn(at now: Instant) -> Instant? {
-        let archive = context.node.gateway.archive
-        let flush = archive.flushes.serial(at: now)
+        let flush = status.flushes.serial(at: now)
         var (progress, deadline) = (ArchiveFlushes.Progress(), Instant?.none)
-        if let store = archive.store, context.replication.featureLevel >= .archiveManifest {
+        if let store = status.store, context.replication.featureLevel >= .archiveManifest {
             (progress, deadline) = advance(store, flush: flush, at: now)
         }
-        if let flush { archive.flushes.note(progress, serial: flush, from: participant) }
+        if let flush { status.flushes.note(progress, serial: flush, from: participant) }
         return deadline
     }
 
@@ -86,7 +86,7 @@ final class RecoveryPointTaker: CoreService {
         // The health verdict already says why a cluster does not own its archive.
         guard case .owned(let epoch) = store.standing else {
             var progress = endDuty()
-            if context.node.gateway.archive.obstacle == nil { progress.waiting = 1 } else { progress.failing = 1 }
+            if status.obstacle == nil { progress.waiting = 1 } else { progress.failing = 1 }
             return (progress, now + Self.retryPause)
         }
         let duty = duty ?? Duty(at: now, auditDue: now + auditInterval)
@@ -117,7 +117,7 @@ final class RecoveryPointTaker: CoreService {
         duty.attempt = RecoveryAttempt(random.next(), after: duty.published, context, store: store) { [weak self, weak duty] point in
             guard let self, let duty, let attempt = duty.attempt.take() else { return }
             if let point {
-                if point != duty.published { context.node.gateway.archive.noteClusterWrite() }
+                if point != duty.published { status.noteClusterWrite() }
                 (duty.published, duty.currentAt, duty.due) = (point, began, began + interval)
                 (duty.failure, duty.flushes.served) = (nil, duty.flushes.begun)
                 duty.pause.reset()

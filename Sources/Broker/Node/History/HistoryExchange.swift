@@ -13,6 +13,7 @@ final class HistoryExchange: CoreService {
     private static let gatherTime: Duration = .seconds(1)
 
     private let context: CoreContext
+    private let node: Node
     private let heartbeats: PeerHeartbeats
     private var checked: Set<NodeID> = []
     private var sent: [NodeID: (own: JournalWitness?, at: Instant)] = [:]
@@ -24,13 +25,12 @@ final class HistoryExchange: CoreService {
     /// Nil while the ledger is being written.
     private var nextSave: Instant? = .origin
 
-    private var node: Node { context.node }
     private var ledger: LedgerStore { node.history.ledger }
     private var own: VoterID { node.identity.voter }
     private var isSoleMetadataVoter: Bool { context.replication.replica(.metadata)?.configuration.voters == [own] }
 
-    init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
-        (self.context, self.heartbeats, soleVotersMayLead) = (context, heartbeats, !context.node.gate.isEnabled)
+    init(_ context: CoreContext, node: Node, heartbeats: PeerHeartbeats) {
+        (self.context, self.node, self.heartbeats, soleVotersMayLead) = (context, node, heartbeats, !node.gate.isEnabled)
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {

@@ -13,6 +13,7 @@ final class HistoryRepair: CoreService {
     private static let passInterval: Duration = .milliseconds(100)
 
     private let context: CoreContext
+    private let node: Node
     private let quarantine: Quarantine
     private let leftovers: LeftoverCleaner
     /// The groups that the current pass has yet to visit.
@@ -26,12 +27,12 @@ final class HistoryRepair: CoreService {
     /// Before this time, a node that has not responded may still be connecting.
     private var blameFrom: Instant?
 
-    private var history: NodeHistory { context.node.history }
+    private var history: NodeHistory { node.history }
 
-    init(_ context: CoreContext, leftovers: LeftoverCleaner) {
-        (self.context, self.leftovers, quarantine) = (context, leftovers, context.replication.quarantine)
-        if context.node.gate.isEnabled { quarantine.holdSoleVoters() }
-        quarantine.onLoss = { [node = context.node] in node.quarantineAll($0) }
+    init(_ context: CoreContext, node: Node, leftovers: LeftoverCleaner) {
+        (self.context, self.node, self.leftovers, quarantine) = (context, node, leftovers, context.replication.quarantine)
+        if node.gate.isEnabled { quarantine.holdSoleVoters() }
+        quarantine.onLoss = { [node] in node.quarantineAll($0) }
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -52,7 +53,7 @@ final class HistoryRepair: CoreService {
         remaining = remaining.dropFirst(slice.count)
         for group in slice { quarantine.releaseIfCaughtUp(group) }
         let undecided = slice.filter(quarantine.needsVerdict)
-        if !undecided.isEmpty { poll = QuarantinePoll(of: undecided, until: now + Self.pollTime, context) }
+        if !undecided.isEmpty { poll = QuarantinePoll(of: undecided, until: now + Self.pollTime, gate: node.gate, context) }
         return now + .milliseconds(1)
     }
 
@@ -61,7 +62,7 @@ final class HistoryRepair: CoreService {
         nextPass = now + Self.passInterval * (1 + remaining.count / Self.groupsPerPoll)
         blameFrom = blameFrom ?? now + .seconds(2)
         let found = describe(remaining, namesAbsent: now >= blameFrom ?? now)
-        if found != problem { context.node.problems.set("history-\(context.index)", found) }
+        if found != problem { node.problems.set("history-\(context.index)", found) }
         if let found, context.isHome, found.remedy != problem?.remedy {
             context.environment.log(.warning, "\(found.text): \(found.remedy)")
         }
@@ -77,14 +78,14 @@ final class HistoryRepair: CoreService {
     private func checkMetadata(after losses: Int) {
         context.replication.inbox.drain(for: context.replication)
         quarantine.releaseIfCaughtUp(.metadata)
-        guard context.node.hasCaughtUp, !quarantine.contains(.metadata), let controller = context.gateway.controller,
+        guard node.hasCaughtUp, !quarantine.contains(.metadata), let controller = context.gateway.controller,
             controller.replica.applied == controller.replica.last
         else { return }
         handled.metadata = losses
         let next = controller.image.nextGroup
         history.noteMetadataCaughtUp(nextPartition: next)
         // Each core gets this after the metadata's earlier changes, and before its later ones.
-        for inbox in context.node.inboxes {
+        for inbox in node.inboxes {
             inbox.post { core in
                 core.historyRepair.handled.opened = losses
                 core.historyRepair.leftovers.setAsidePartitions(from: next)
@@ -126,9 +127,9 @@ final class HistoryRepair: CoreService {
         return call.groups.filter(context.owns).compactMap { group in
             quarantine.distrust(call.sender, in: group)
             if let open = quarantine.history(of: group) { return open }
-            return context.node.recovered.peek(group).map { journaled in
+            return node.recovered.peek(group).map { journaled in
                 ReplicaHistory(
-                    group: group, member: context.node.identity.voter, term: journaled.hardState?.term ?? .zero, last: journaled.last,
+                    group: group, member: node.identity.voter, term: journaled.hardState?.term ?? .zero, last: journaled.last,
                     voters: [], outgoing: [], isLeader: false, loss: history.loss(of: group))
             }
         }

@@ -16,14 +16,14 @@ struct QuarantinePoll {
     private let responses = Responses()
     private let cancellations: [@Sendable () -> Void]
 
-    init(of groups: [RaftGroupID], until deadline: Instant, _ context: CoreContext) {
+    init(of groups: [RaftGroupID], until deadline: Instant, gate: PeerGate, _ context: CoreContext) {
         (self.groups, self.deadline) = (groups, deadline)
-        let call = ReplicaHistoriesCall(sender: context.node.identity.voter, groups: groups)
+        let call = ReplicaHistoriesCall(sender: context.voter, groups: groups)
         let (responses, cores, core) = (responses, context.environment.cores, context.index)
         // A peer that has not been checked may have lost history without knowing it.
-        let peers = context.node.nodes.living.filter { !context.node.gate.isEnabled || context.node.gate.hasCleared($0) }
+        let peers = context.liveCluster.living.filter { !gate.isEnabled || gate.hasCleared($0) }
         cancellations = peers.map { node in
-            context.node.peerClient.send(call, to: node) { histories in
+            context.peerClient.send(call, to: node) { histories in
                 responses.byNode.withLock { $0.append((node, histories)) }
                 cores.wake(core: core)
             }

@@ -99,7 +99,7 @@ struct PeerHandlers: Sendable {
     private func refoundGroup(_ request: RefoundGroup) {
         cores[owner(of: request.group)].post { core in
             guard let replica = core.replication.replica(request.group), replica.leader == nil else { return }
-            ClusterEpoch(core.context.node).begin(replacing: replica.configuration)
+            core.clusterEpoch.begin(replacing: replica.configuration)
             core.replication.refound(request.group, after: request.after)
         }
     }
@@ -124,7 +124,7 @@ struct PeerHandlers: Sendable {
     }
 
     private func flushArchive(_ call: ArchiveFlushCall, respond: @escaping Respond<ArchiveFlushCall>) {
-        home.post { respond(Int32(clamping: $0.context.node.gateway.archive.flushes.request(call.id).waiting)) }
+        home.post { respond(Int32(clamping: $0.archiveFlushes.request(call.id).waiting)) }
     }
 
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {

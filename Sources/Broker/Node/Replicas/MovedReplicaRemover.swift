@@ -26,7 +26,7 @@ final class MovedReplicaRemover {
         for group in surplus {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
             guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
-            if context.node.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
+            if context.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
             // The metadata proves the end of a reassignment only for a partition. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.hasCaughtUp && isIgnored
             let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false
@@ -36,7 +36,7 @@ final class MovedReplicaRemover {
                 suspects.append(replica)
             }
         }
-        for group in removed + departures.confirm(suspects, on: context.node).sorted() {
+        for group in removed + departures.confirm(suspects, context).sorted() {
             context.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its replica from this node")
             context.engine.remove(group)
             context.gateway.coordinators.remove(group)
@@ -71,17 +71,17 @@ private struct DepartureCheck {
     /// Evaluates the previous call's poll, and starts the next.
     /// - Parameter suspects: the local replicas that appear to have been removed.
     /// - Returns: the Raft groups that are proved to have removed them.
-    mutating func confirm(_ suspects: [MemberReport], on node: Node) -> Set<RaftGroupID> {
+    mutating func confirm(_ suspects: [MemberReport], _ context: CoreContext) -> Set<RaftGroupID> {
         let reports = poll?.finish() ?? [:]
         let removed = Set(
             suspects.filter { replica in
                 // A replica that has received entries since may have been added again.
-                guard asked[replica.group] == replica, let leader = node.gateway.leaders.leader(of: replica.group) else { return false }
-                return reports[replica.group]?.provesNoVote(of: node.configuration.id, leader: leader.node) ?? false
+                guard asked[replica.group] == replica, let leader = context.liveCluster.leader(of: replica.group) else { return false }
+                return reports[replica.group]?.provesNoVote(of: context.nodeID, leader: leader.node) ?? false
             }.map(\.group))
         let open = suspects.filter { !removed.contains($0.group) }.prefix(Self.groupsMax)
         asked = Dictionary(uniqueKeysWithValues: open.map { ($0.group, $0) })
-        poll = open.isEmpty ? nil : MemberPoll(of: open.map(\.group), on: node.nodes.living, node.peerClient)
+        poll = open.isEmpty ? nil : MemberPoll(of: open.map(\.group), on: context.liveCluster.living, context.peerClient)
         return removed
     }
 }

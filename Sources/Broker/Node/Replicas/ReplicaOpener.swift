@@ -19,11 +19,13 @@ final class ReplicaOpener {
     }
 
     private let context: CoreContext
+    private let history: NodeHistory
     let unopened: RecoveredGroups
     private var postponed: [RaftGroupID: Start] = [:]
 
-    init(_ context: CoreContext, unopened: RecoveredGroups) {
+    init(_ context: CoreContext, history: NodeHistory, unopened: RecoveredGroups) {
         self.context = context
+        self.history = history
         self.unopened = unopened
     }
 
@@ -37,7 +39,7 @@ final class ReplicaOpener {
     /// Postpones a replica if it must not be opened yet.
     /// - Returns: whether it was postponed.
     func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
-        guard context.node.isBehindItself, !unopened.contains(group) else { return false }
+        guard context.isBehindItself, !unopened.contains(group) else { return false }
         postponed[group] = isNewcomer ? .asNewcomer : .asMember
         return true
     }
@@ -67,7 +69,7 @@ final class ReplicaOpener {
         let journaled = given ?? unopened.take(group)
         // A checkpoint may remain from a removed replica. The later entries and the vote of that replica are forgotten all the same.
         let isNewcomer = isNewcomer && journaled.entries.isEmpty && (mark.index == .zero || journaled.isForgotten)
-        let (history, hasLostCheckpoint) = (context.node.history, journaled.released.index > mark.index)
+        let hasLostCheckpoint = journaled.released.index > mark.index
         if hasLostCheckpoint { try history.noteLostCheckpoint(of: group, in: directory, last: journaled.last) }
         let continues = journaled.term(at: mark.index) == mark.term
         if !continues, mark.index > .zero {
@@ -75,7 +77,7 @@ final class ReplicaOpener {
             // checkpoint's directory.
             do throws(DiskError) { try context.environment.disk.syncPath(directory) } catch { throw .disk(error) }
         }
-        let keeps = continues || context.node.configuration.mutant == .staleSuffixKept
+        let keeps = continues || context.configuration.mutant == .staleSuffixKept
         let entries = keeps ? journaled.entries.filter { $0.index > mark.index } : []
         var hardState = journaled.hardState ?? .initial
         if journaled.isForgotten, mark.index == .zero, !isNewcomer { hardState.term = max(hardState.term, firstTerm) }

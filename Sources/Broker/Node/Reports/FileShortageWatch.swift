@@ -29,7 +29,7 @@ final class FileShortageWatch {
         guard let (failure, at) = last else { return }
         guard isExhausted || now - at < Self.quietMin else {
             last = nil
-            for inbox in context.node.inboxes { inbox.post { $0.leftovers.searchAgain() } }
+            for inbox in context.inboxes { inbox.post { $0.leftovers.searchAgain() } }
             return report(nil)
         }
         report(failure.kind == .tooManyFiles ? Self.noDescriptors : hasSpace ? Self.noInodes : nil)

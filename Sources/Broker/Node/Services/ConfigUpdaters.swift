@@ -17,7 +17,7 @@ final class TopicConfigUpdater: CoreService {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         guard delta.brokersConfigured || !delta.topicsConfigured.isEmpty else { return }
         for topic in image.topics.values where delta.brokersConfigured || delta.topicsConfigured.contains(topic.id) {
-            var settings = PartitionSettings(of: topic, in: image, on: context.node.configuration)
+            var settings = PartitionSettings(of: topic, in: image, on: context.configuration)
             if settings.archive != nil { features.usesArchive = true }
             if settings.published != nil { features.usesPublishing = true }
             if settings.compaction != nil { features.usesCompaction = true }

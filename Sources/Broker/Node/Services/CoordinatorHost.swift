@@ -14,18 +14,19 @@ final class CoordinatorHost: CoreService {
     let rebalances: RebalanceMeter
     private let heartbeatLoad = HeartbeatLoad()
     private let context: CoreContext
+    private let node: Node
     private let opener: ReplicaOpener
     private let cluster: CoreClusterContext
     private let deletedTopics: DeletedTopicFinder
 
-    private var node: Node { context.node }
     private var gateway: GatewayCore { context.gateway }
 
-    init(_ context: CoreContext, opener: ReplicaOpener) {
+    init(_ context: CoreContext, node: Node, opener: ReplicaOpener) {
         self.context = context
+        self.node = node
         self.opener = opener
         rebalances = RebalanceMeter { [environment = context.environment] in environment.log(.info, $0) }
-        cluster = CoreClusterContext(context)
+        cluster = CoreClusterContext(context, nodes: node.nodes)
         deletedTopics = DeletedTopicFinder(context.gateway)
     }
 
@@ -164,9 +165,9 @@ private final class CoreClusterContext: ClusterContext {
     private let nodes: PeerTable
     private let environment: any NodeEnvironment
 
-    init(_ context: CoreContext) {
+    init(_ context: CoreContext, nodes: PeerTable) {
         gateway = context.gateway
-        nodes = context.node.nodes
+        self.nodes = nodes
         environment = context.environment
     }
 

@@ -1,3 +1,5 @@
+import TieredStorage
+import Journal
 import ClusterMetadata
 import Environment
 import Gateway
@@ -44,14 +46,25 @@ struct CoreServiceList {
 
 /// The parts of a core that its services work with. It does not refer to the ``NodeCore`` or to any service, so a service may keep it.
 ///
-/// It offers what any service may use. A service that writes state of the whole node should get that state in its initializer.
+/// It offers what any service may use. A service that writes state of the whole node gets that state in its initializer.
 struct CoreContext {
-    let node: Node
+    private let node: Node
     /// The number of the core.
     let index: Int
     let replication: ReplicationCore
     let gateway: GatewayCore
     let engine: EmbeddedEngine
+
+    /// Creates the parts of a core, with no Raft groups and no connections.
+    init(_ index: Int, of node: Node) {
+        (self.node, self.index) = (node, index)
+        engine = EmbeddedEngine(archiver: PartitionArchiver.self)
+        replication = ReplicationCore(
+            index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
+            journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
+            mutant: node.configuration.mutant)
+        gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget, router: .allAPIs)
+    }
 
     var environment: any NodeEnvironment { node.environment }
     var nodeID: NodeID { node.configuration.id }
@@ -59,13 +72,24 @@ struct CoreContext {
     var configuration: NodeConfiguration { node.configuration }
     var limits: Limits { node.configuration.limits }
     var liveCluster: LiveCluster { node.gateway.liveCluster }
-    /// See ``Node/hasCaughtUp``.
-    var hasCaughtUp: Bool { node.hasCaughtUp }
     var peerClient: any PeerClient { node.peerClient }
     /// Each service sets only its own keys.
     var problems: NodeProblems { node.problems }
     /// Takes jobs for this core from any thread.
     var inbox: Inbox<NodeCore> { node.inboxes[index] }
+    var inboxes: [Inbox<NodeCore>] { node.inboxes }
+
+    // Read-only facts. ``Node`` explains them.
+    var home: Int { node.home }
+    var hasCaughtUp: Bool { node.hasCaughtUp }
+    var isRegistered: Bool { node.isRegistered }
+    var isBehindItself: Bool { node.isBehindItself }
+    var hadEarlierLife: Bool { node.hadEarlierLife }
+    var restoredAt: WallTime? { node.restoredAt }
+    var imageAtStart: MetadataImage? { node.metadataCheckpoint?.image }
+    var founders: [VoterID] { node.founders }
+    var acquaintances: [VoterID] { node.acquaintances }
+    func journalHasSpace(for bytes: Int) -> Bool { node.journal.hasSpace(for: bytes) }
 
     /// Whether this core drives the metadata, and runs the services that a node has only once.
     var isHome: Bool { index == node.home }

@@ -24,8 +24,8 @@ final class DiskWatch: CoreService {
     private var updates = 0
     private var problem: NodeProblem?
 
-    init(_ context: CoreContext) {
-        (node, replication) = (context.node, context.replication)
+    init(_ context: CoreContext, node: Node) {
+        (self.node, replication) = (node, context.replication)
         detector = SlowDiskDetector(node.configuration.limits.disk)
         files = FileShortageWatch(context)
     }

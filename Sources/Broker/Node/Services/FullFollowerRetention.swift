@@ -17,7 +17,7 @@ final class FullFollowerRetention {
 
     func runRound() {
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
-        let isFull = !context.node.journal.hasSpace(for: Int(context.limits.journal.freeBytesReserve / 4))
+        let isFull = !context.journalHasSpace(for: Int(context.limits.journal.freeBytesReserve / 4))
         defer { wasFull = isFull }
         // A disk that is full only briefly gets the deletions from the log.
         guard isFull, wasFull else { return }

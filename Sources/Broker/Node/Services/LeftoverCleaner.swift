@@ -1,3 +1,4 @@
+import Replication
 import ClusterMetadata
 import Environment
 import Gateway
@@ -12,11 +13,13 @@ final class LeftoverCleaner: CoreService {
     }
 
     private let context: CoreContext
+    private let leaders: LeaderTable
     private let unopened: RecoveredGroups
     private var state: State
 
-    init(_ context: CoreContext, unopened: RecoveredGroups, at now: Instant) {
+    init(_ context: CoreContext, leaders: LeaderTable, unopened: RecoveredGroups, at now: Instant) {
         self.context = context
+        self.leaders = leaders
         self.unopened = unopened
         state = .waiting(until: now + LogRetention.roundInterval)
     }
@@ -27,7 +30,7 @@ final class LeftoverCleaner: CoreService {
     func turn(at now: Instant) -> Instant? {
         guard case .waiting(let due) = state else { return nil }
         guard now >= due else { return due }
-        guard context.node.isRegistered else {
+        guard context.isRegistered else {
             let next = now + LogRetention.roundInterval
             state = .waiting(until: next)
             return next
@@ -45,7 +48,7 @@ final class LeftoverCleaner: CoreService {
     /// Removes the recovered journal entries and the files of a deleted partition that is not open.
     func discard(_ group: RaftGroupID) {
         _ = unopened.take(group)
-        context.gateway.shared.leaders.forget(group)
+        leaders.forget(group)
         context.replication.discard(group) { [environment = context.environment] in
             Partition.removeFiles(PartitionHost.directory(of: group), environment)
         }

@@ -47,7 +47,7 @@ final class LogCompactor: CoreService {
         }
         let budget = CompactionBudget(
             keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
-            freeBytesMin: 2 * context.node.configuration.limits.journal.freeBytesReserve)
+            freeBytesMin: 2 * context.limits.journal.freeBytesReserve)
         // Only one archived log at a time, because each pass keeps a table of keys in memory.
         if !compacted.contains(where: { $0.archiver?.compactor.isRunning == true }) {
             mostUrgent { $0.archiver?.compactor.urgency(at: wall) }?.archiver?.compactor.begin(at: wall, budget)

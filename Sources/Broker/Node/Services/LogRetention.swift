@@ -4,6 +4,7 @@ import Gateway
 import RecordLog
 import Replication
 import Storage
+import TieredStorage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed. Its rounds also show
 /// the partitions to the ``HangingTransactionAborter``.
@@ -15,6 +16,8 @@ final class LogRetention: CoreService {
     private static let firstRetention: Duration = .seconds(30)
 
     private let context: CoreContext
+    private let archive: ArchiveStanding
+    private let health: NodeHealth
     private let features: PartitionFeatures
     private let hangingTransactions: HangingTransactionAborter
     private let stalledTransactions: StalledTransactionWatch
@@ -30,8 +33,10 @@ final class LogRetention: CoreService {
         var slices: SlicedPass
     }
 
-    init(_ context: CoreContext, features: PartitionFeatures, at now: Instant) {
+    init(_ context: CoreContext, archive: ArchiveStanding, health: NodeHealth, features: PartitionFeatures, at now: Instant) {
         self.context = context
+        self.archive = archive
+        self.health = health
         self.features = features
         stalledTransactions = StalledTransactionWatch(context)
         fullFollowers = FullFollowerRetention(context)
@@ -77,9 +82,9 @@ final class LogRetention: CoreService {
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
-        let reserve = context.node.configuration.limits.journal.freeBytesReserve
-        let isNearlyFull = isPressed || isRound && features.usesArchive && context.node.gateway.health.diskRoomBytes ?? .max < reserve / 2
-        let trustsArchive = context.node.gateway.archive.store?.standing.isBarred != true
+        let reserve = context.limits.journal.freeBytesReserve
+        let isNearlyFull = isPressed || isRound && features.usesArchive && health.diskRoomBytes ?? .max < reserve / 2
+        let trustsArchive = archive.store?.standing.isBarred != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         for group in groups {

@@ -9,10 +9,12 @@ import Replication
 /// Runs this node's replica of the cluster's metadata, and passes its changes to all cores. Runs on the home core.
 final class MetadataHost: CoreService {
     private let context: CoreContext
+    private let node: Node
     private let opener: ReplicaOpener
 
-    init(_ context: CoreContext, opener: ReplicaOpener) {
+    init(_ context: CoreContext, node: Node, opener: ReplicaOpener) {
         self.context = context
+        self.node = node
         self.opener = opener
     }
 
@@ -24,22 +26,22 @@ final class MetadataHost: CoreService {
     }
 
     func open() throws(StartError) {
-        let checkpoint = context.node.metadataCheckpoint
-        let voters = context.node.founders
+        let checkpoint = node.metadataCheckpoint
+        let voters = node.founders
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
         let machine = MetadataMachine(
-            image: checkpoint?.image ?? MetadataImage(), cell: context.node.gateway.metadata, environment: context.environment,
-            mutant: context.node.configuration.mutant,
+            image: checkpoint?.image ?? MetadataImage(), cell: node.gateway.metadata, environment: context.environment,
+            mutant: node.configuration.mutant,
             changed: { [unowned self] delta, image in distribute(delta, image) },
             roleChange: { [unowned self] role in controllerChanged(role) },
-            sendRequest: { [peers = context.node.peers] node, number, request in
+            sendRequest: { [peers = node.peers] node, number, request in
                 peers.send(PeerFrame(notes: [.request(number: number, request.encodedValue())]), to: node)
             })
         machine.replica = try opener.add(.metadata, machine, mark, in: MetadataMachine.directory)
         if voters.min()?.node == context.nodeID { machine.replica.campaign() }
         context.gateway.controller = machine
         // With other voters, the log may have no new entry for a node that restarts. A single node registers when it becomes the leader.
-        if mark.configuration.voters.count > 1, isRegistered(in: machine.image) { context.node.noteRegistered() }
+        if mark.configuration.voters.count > 1, isRegistered(in: machine.image) { node.noteRegistered() }
     }
 
     private func isRegistered(in image: MetadataImage) -> Bool {
@@ -51,20 +53,19 @@ final class MetadataHost: CoreService {
         if let objection = image.objection(to: context.nodeID, knowing: context.configuration.features) {
             return context.environment.crash(objection)
         }
-        if isRegistered(in: image) { context.node.noteRegistered() }
+        if isRegistered(in: image) { node.noteRegistered() }
         var change = delta
         // An old deletion may name a topic that was created again and has committed offsets. Coordinators find deleted topics themselves.
         if !context.hasCaughtUp { change.topicsDeleted = [] }
-        for inbox in context.node.inboxes {
+        for inbox in node.inboxes {
             inbox.post { [change] core in core.apply(change, image) }
         }
     }
 
     /// When this node becomes the controller, it forms the cluster if that is new, and registers itself if it is new or has changed.
     private func controllerChanged(_ role: GroupRole) {
-        let node = context.node
         guard case .leader = role, let controller = context.gateway.controller else { return }
-        let configuration = node.configuration
+        let (node, configuration) = (node, node.configuration)
         let record = node.record
         var random = context.environment.random(for: "cluster id")
         let newCluster = KafkaUUID.random(using: &random)

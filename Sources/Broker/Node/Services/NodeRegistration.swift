@@ -14,14 +14,16 @@ final class NodeRegistration: CoreService {
     }
 
     private let context: CoreContext
+    private let node: Node
     private let heartbeats: PeerHeartbeats
     private var state = State.idle
     /// The addresses that are set for this node at run time, and whether they have changed since the last check.
     private var advertised: String?
     private var hasNewAddresses = false
 
-    init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
+    init(_ context: CoreContext, node: Node, heartbeats: PeerHeartbeats) {
         self.context = context
+        self.node = node
         self.heartbeats = heartbeats
     }
 
@@ -42,7 +44,6 @@ final class NodeRegistration: CoreService {
 
     private func registerIfNeeded() {
         guard let controller = context.gateway.controller, controller.image.clusterID != .zero else { return }
-        let node = context.node
         let record = node.record
         let registration = Registration(of: node)
         let isCurrent = record.registration(in: controller.image).isEmpty && registration.commands(for: controller.image).isEmpty
@@ -71,7 +72,7 @@ final class NodeRegistration: CoreService {
         } done: { [weak self] result in
             // The next heartbeat finds the result in the metadata.
             self?.state = .idle
-            if case .success = result { self?.context.node.noteCaughtUp() }
+            if case .success = result { self?.node.noteCaughtUp() }
         }
     }
 }

@@ -19,6 +19,7 @@ final class PartitionHost: CoreService {
     }
 
     private let context: CoreContext
+    private let history: NodeHistory
     private let opener: ReplicaOpener
     private let features: PartitionFeatures
     private let selfRepair: SelfRepair
@@ -32,16 +33,18 @@ final class PartitionHost: CoreService {
     private var tailShare: Int?
 
     init(
-        _ context: CoreContext, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair, leftovers: LeftoverCleaner,
+        _ context: CoreContext, history: NodeHistory, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair,
+        leftovers: LeftoverCleaner,
         archive: ArchiveUploader
     ) {
         self.context = context
+        self.history = history
         self.opener = opener
         self.features = features
         self.selfRepair = selfRepair
         self.leftovers = leftovers
         self.archive = archive
-        context.engine.futureEpochs.forward = { [peerClient = context.node.peerClient] epoch, group, leader in
+        context.engine.futureEpochs.forward = { [peerClient = context.peerClient] epoch, group, leader in
             peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
         }
         openSegments = OpenSegments(context.limits.recordLog, sharedBy: context.environment.cores.coreCount)
@@ -185,7 +188,7 @@ final class PartitionHost: CoreService {
         // The Raft groups of a topic are numbered in the order of its partitions.
         settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
         // The journal may then lack the first records of a live replica, or the removal of a deleted one.
-        let hasLostHistory = context.node.history.loss(of: group) == .proven
+        let hasLostHistory = history.loss(of: group) == .proven
         let opened: PartitionLog.Opened
         do throws(RecordLogError) {
             opened = try PartitionLog.open(
@@ -213,15 +216,15 @@ final class PartitionHost: CoreService {
                 throw .group(group, "the manifest in \(directory) was written by a newer Martlet; upgrade this node")
             }
             (configuration, partitionImage) = state
-            if context.node.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
+            if context.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
         }
         let partition = Partition(
             group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings,
-            environment: context.environment, limits: context.node.configuration.limits, mutant: context.node.configuration.mutant)
+            environment: context.environment, limits: context.limits, mutant: context.configuration.mutant)
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         if let tailShare { partition.limitTail(to: tailShare) }
-        partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.node.restoredAt)
+        partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.restoredAt)
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
@@ -247,8 +250,8 @@ final class PartitionHost: CoreService {
         configuration.segmentBytes = settings.segmentBytes
         configuration.segmentTime = settings.segmentTime
         configuration.indexIntervalBytes = settings.indexIntervalBytes
-        configuration.limits = context.node.configuration.limits.recordLog
-        configuration.mutant = context.node.configuration.mutant
+        configuration.limits = context.limits.recordLog
+        configuration.mutant = context.configuration.mutant
         return configuration
     }
 }

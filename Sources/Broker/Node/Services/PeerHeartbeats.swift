@@ -15,16 +15,17 @@ final class PeerHeartbeats: CoreService {
     private static let partitionsPerSilence = 20_000
 
     private let context: CoreContext
+    private let node: Node
     private var lastSent: Instant?
     /// Whether heartbeats were sent in the current turn. Later services in the list use it to run at the same pace.
     private(set) var didBeat = false
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, node: Node) { (self.context, self.node) = (context, node) }
 
     func turn(at now: Instant) -> Instant? {
         didBeat = false
         if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
-        let (node, peers) = (context.node, peers)
+        let peers = peers
         node.gateway.pauses.noteHeartbeat(at: peers.isEmpty ? nil : now)
         guard !peers.isEmpty else {
             lastSent = nil
@@ -42,10 +43,10 @@ final class PeerHeartbeats: CoreService {
     /// All other nodes that are registered, configured or connected.
     private var peers: [NodeID] {
         let known = context.gateway.metadata.nodes.keys
-        let first = (context.node.configuration.firstVoters ?? []).map(\.node)
+        let first = (node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
-        let met: [NodeID] = context.node.acquaintances.map(\.node)
-        let strangers = context.node.peerVoters.all.keys.filter(context.node.isUncheckedStranger)
+        let met: [NodeID] = node.acquaintances.map(\.node)
+        let strangers = node.peerVoters.all.keys.filter(node.isUncheckedStranger)
         return Set(known).union(first).union(met).union(strangers).subtracting([context.nodeID]).sorted()
     }
 }

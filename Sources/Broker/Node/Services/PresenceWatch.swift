@@ -6,12 +6,23 @@ import Replication
 /// Acts on which nodes are reachable: it hides absent nodes from clients, and logs lost majorities. Runs on the home core.
 final class PresenceWatch: CoreService {
     private let context: CoreContext
+    private let nodes: PeerTable
+    private let leaders: LeaderTable
+    private let health: NodeHealth
+    private let gateways: [Inbox<GatewayCore>]
     private let heartbeats: PeerHeartbeats
     private var absences: AbsenceWatch
     private var majorities = MajorityWatch()
 
-    init(_ context: CoreContext, heartbeats: PeerHeartbeats) {
+    init(
+        _ context: CoreContext, nodes: PeerTable, leaders: LeaderTable, health: NodeHealth, gateways: [Inbox<GatewayCore>],
+        heartbeats: PeerHeartbeats
+    ) {
         self.context = context
+        self.nodes = nodes
+        self.leaders = leaders
+        self.health = health
+        self.gateways = gateways
         self.heartbeats = heartbeats
         let limits = context.limits.metadata
         absences = AbsenceWatch(patience: limits.absenceMax, silencePatience: limits.silenceMax)
@@ -19,27 +30,26 @@ final class PresenceWatch: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         guard heartbeats.didBeat else { return nil }
-        let (node, gateway) = (context.node, context.gateway)
-        let presence = node.nodes.presence(seenBy: node.configuration.id)
+        let gateway = context.gateway
+        let presence = nodes.presence(seenBy: context.nodeID)
         noteAbsentNodes(presence, at: now)
         // A controller that is cut off from the majority does not notice that for a while.
-        if node.gateway.leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
-            node.gateway.health.noteMetadata(heardAt: now)
+        if leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
+            health.noteMetadata(heardAt: now)
         }
-        for line in majorities.look(gateway.metadata, presence, at: now) { node.environment.log(.warning, line) }
+        for line in majorities.look(gateway.metadata, presence, at: now) { context.environment.log(.warning, line) }
         return nil
     }
 
     /// Metadata responses omit a node that has been absent for long. Clients that wait for such a node must refresh their metadata.
     private func noteAbsentNodes(_ presence: Presence, at now: Instant) {
-        let node = context.node
-        let silent = node.nodes.silent().filter(node.gateway.leaders.isReplaced)
+        let silent = nodes.silent().filter(leaders.isReplaced)
         let absent = absences.look(for: context.gateway.metadata.nodes.keys, presence, silent: silent, at: now)
-        let (wereAbsent, wereLongAbsent) = (node.nodes.absent, node.nodes.longAbsent)
-        node.nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
+        let (wereAbsent, wereLongAbsent) = (nodes.absent, nodes.longAbsent)
+        nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
         // A consumer may send its first refresh over a connection that has never fetched, where the node is listed for longer.
-        let newlyAbsent = absent.subtracting(wereAbsent).union(node.nodes.longAbsent.subtracting(wereLongAbsent))
+        let newlyAbsent = absent.subtracting(wereAbsent).union(nodes.longAbsent.subtracting(wereLongAbsent))
         guard !newlyAbsent.isDisjoint(with: silent) else { return }
-        for inbox in node.gateway.inboxes { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
+        for inbox in gateways { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }
 }

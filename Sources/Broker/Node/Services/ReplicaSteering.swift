@@ -67,7 +67,7 @@ final class ReplicaSteering: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         let image = context.gateway.metadata
-        guard image.nodes.count > 1 || context.node.founders.count > 1 || (context.isHome && !context.node.acquaintances.isEmpty),
+        guard image.nodes.count > 1 || context.founders.count > 1 || (context.isHome && !context.acquaintances.isEmpty),
             resigning == nil
         else { return nil }
         for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
@@ -91,7 +91,7 @@ final class ReplicaSteering: CoreService {
     }
 
     private func renewedNodes(_ image: MetadataImage) -> Set<NodeID> {
-        Set(context.node.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
+        Set(context.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
     }
 
     /// - Returns: the metadata group and the coordinator shards of this core. Every round visits them.
@@ -176,7 +176,7 @@ final class ReplicaSteering: CoreService {
 
     /// Reports finished reassignments to the controller. A lost report is repeated in the next round.
     private func reportArrivals(_ arrived: [RaftGroupID: [NodeID]]) {
-        context.node.inboxes[context.node.home].post { core in
+        context.inboxes[context.home].post { core in
             core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in })
         }
     }
@@ -198,7 +198,7 @@ final class ReplicaSteering: CoreService {
     /// The voters of the coordinator shards also vote in the metadata quorum. All other nodes are learners.
     private func metadataMembers(_ image: MetadataImage) -> WantedMembers? {
         guard let shards = image.shards, let wanted = members(shards.replicas, leader: nil, image) else { return nil }
-        let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + context.node.acquaintances
+        let others = image.nodesInOrder.compactMap { image.voter(on: $0.id) } + context.acquaintances
         return WantedMembers(
             voters: wanted.voters, learners: others.filter { !wanted.voters.contains($0) && $0 != context.voter })
     }

@@ -8,7 +8,7 @@ final class LeaderRankUpdater: CoreService {
 
     init(_ context: CoreContext) {
         replication = context.replication
-        if let image = context.node.metadataCheckpoint?.image { apply(image) }
+        if let image = context.imageAtStart { apply(image) }
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -23,10 +23,11 @@ final class LeaderRankUpdater: CoreService {
 /// Passes the replication throttles and the catch-up rate to a core's ``CatchUpThrottle``.
 final class ThrottleUpdater: CoreService {
     private let context: CoreContext
+    private let throttled: (sent: ByteDebt, fetched: ByteDebt)
 
-    init(_ context: CoreContext) {
-        self.context = context
-        apply(context.node.metadataCheckpoint?.image ?? MetadataImage())
+    init(_ context: CoreContext, throttled: (sent: ByteDebt, fetched: ByteDebt)) {
+        (self.context, self.throttled) = (context, throttled)
+        apply(context.imageAtStart ?? MetadataImage())
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -36,16 +37,17 @@ final class ThrottleUpdater: CoreService {
     }
 
     private func apply(_ image: MetadataImage) {
-        let (node, throttle) = (context.node, context.replication.throttle)
-        let settings = node.configuration.brokerSettings(in: image)
+        let throttle = context.replication.throttle
+        let settings = context.configuration.brokerSettings(in: image)
         let leaders = groups(listedIn: TopicConfigs.leaderThrottledReplicas, image)
         let followers = groups(listedIn: TopicConfigs.followerThrottledReplicas, image)
-        throttle.bytesPerSecond = settings.explicit(BrokerConfigs.catchUpRate) ?? Int64(node.configuration.limits.snapshots.bytesPerSecond)
+        throttle.bytesPerSecond =
+            settings.explicit(BrokerConfigs.catchUpRate) ?? Int64(context.configuration.limits.snapshots.bytesPerSecond)
         throttle.leader = settings.explicit(BrokerConfigs.leaderThrottledRate).map {
-            .init(groups: leaders.here, rate: $0, debt: node.throttled.sent)
+            .init(groups: leaders.here, rate: $0, debt: throttled.sent)
         }
         throttle.follower = settings.explicit(BrokerConfigs.followerThrottledRate).map {
-            .init(groups: followers.here, rate: $0, debt: node.throttled.fetched)
+            .init(groups: followers.here, rate: $0, debt: throttled.fetched)
         }
         throttle.throttledGroups = leaders.anywhere.union(followers.here)
     }

@@ -43,14 +43,15 @@ final class MemoryReporter: CoreService {
 /// Reports to the node whether a core waits for disk space. A node with a full disk accepts clients before all partitions have leaders.
 final class FullDiskReporter: CoreService {
     private let context: CoreContext
+    private let report: (Bool) -> Void
     private var waitsForSpace = false
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, report: @escaping (Bool) -> Void) { (self.context, self.report) = (context, report) }
 
     func turn(at now: Instant) -> Instant? {
         guard context.replication.waitsForSpace != waitsForSpace else { return nil }
         waitsForSpace.toggle()
-        context.node.note(waitsForSpace: waitsForSpace, on: context.index)
+        report(waitsForSpace)
         return nil
     }
 }

@@ -15,7 +15,6 @@ final class SegmentEraser: CoreService {
     }
 
     private let context: CoreContext
-    private let node: Node
     private let replication: ReplicationCore
     private let engine: EmbeddedEngine
     private let times: ErasureTimes
@@ -38,8 +37,8 @@ final class SegmentEraser: CoreService {
 
     init(_ context: CoreContext, at now: Instant) {
         self.context = context
-        (node, replication, engine) = (context.node, context.replication, context.engine)
-        times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
+        (replication, engine) = (context.replication, context.engine)
+        times = ErasureTimes(limit: context.limits.disk.erasureMax)
         (next, lookedAt) = (now + times.interval, now)
     }
 
@@ -91,7 +90,7 @@ final class SegmentEraser: CoreService {
         let due = waiting.filter { now - $0.value >= times.delay && !tried.contains($0.key) }
         for (group, _) in due.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
             tried.insert(group)
-            let freeBytesMin = 2 * node.configuration.limits.journal.freeBytesReserve
+            let freeBytesMin = 2 * context.limits.journal.freeBytesReserve
             isRewriting =
                 engine.partition(group)?.retention.eraseDeletedPrefix(freeBytesMin: freeBytesMin) { [weak self] in self?.finish(group, $0) }
                 ?? false
@@ -107,16 +106,16 @@ final class SegmentEraser: CoreService {
             if engine.partition(group)?.hasFilesToRemove == true { replication.checkpoint([group], always: true) }
         case .failure(let error):
             guard reported.insert(group).inserted else { break }
-            node.environment.log(.warning, "Raft group \(group): cannot erase deleted records from its first segment: \(error)")
+            context.environment.log(.warning, "Raft group \(group): cannot erase deleted records from its first segment: \(error)")
         }
-        rewriteNext(at: node.environment.clock.now)
+        rewriteNext(at: context.environment.clock.now)
     }
 
     private func noteOverdue(_ isOverdue: Bool) {
         guard isOverdue != self.isOverdue else { return }
         self.isOverdue = isOverdue
         let problem = isOverdue ? times.problem("segment files") : nil
-        node.problems.set("erasure of segments on core \(replication.index)", problem)
-        node.environment.log(isOverdue ? .warning : .info, problem?.text ?? "the erasure of segment files has caught up")
+        context.problems.set("erasure of segments on core \(replication.index)", problem)
+        context.environment.log(isOverdue ? .warning : .info, problem?.text ?? "the erasure of segment files has caught up")
     }
 }

@@ -134,7 +134,7 @@ final class TopicPublisher: CoreService {
         switch event {
         case .taken(let offset):
             streams[group]?.log.take(before: offset)
-            if context.node.configuration.mutant == .publishedTooEarly { streams[group]?.log.store(before: offset) }
+            if context.configuration.mutant == .publishedTooEarly { streams[group]?.log.store(before: offset) }
         case .stored(let offset):
             streams[group]?.log.store(before: offset)
             pauses[group] = nil
