@@ -172,7 +172,8 @@ final class SessionConsumer: SimulatedClient {
             return cluster.forgetLeader(of: place.topic, place.partition)
         // The archive is unavailable.
         case .kafkaStorageError where world.profile.traffic.isArchived: return
-        case .kafkaStorageError where world.bitRot != nil:
+        // A file is damaged, or the node has no descriptor for it.
+        case .kafkaStorageError where world.bitRot != nil || world.profile.hasShortages:
             positions[asked.number].uselessResponses = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
         default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(response.errorCode)")
