@@ -63,6 +63,28 @@ import Testing
         #expect(new.replica?.configuration.voters == [leader.id, new.id])
     }
 
+    @Test func aLaterOfferIsFetchedAfterDelayedEntriesHaveReplacedTheEarlierSnapshot() throws {
+        let (leader, new) = try pair(3)
+        (leader.machine.hasRecords, new.machine.needsRecords) = (true, true)
+        run([leader, new], turns: 500, until: { new.machine.recordBytes > 0 })
+        let first = try #require(new.replica?.fetch?.intake?.mark)
+        func deliver(_ kind: RaftMessage.Kind) {
+            let message = RaftMessage(from: leader.id, to: new.id, term: first.term, kind: kind)
+            new.core?.receive(PeerFrame(messages: [.init(group: TestNode.group, message: message)]))
+            for _ in 0..<4 { new.turn() }
+        }
+        let later = SnapshotMark(index: first.index.next, term: first.term, configuration: first.configuration)
+        deliver(.snapshotOffer(later))
+        let entries = (1...first.index.rawValue).map {
+            LogEntry(index: LogIndex($0), term: first.term, kind: .empty, payload: ByteBuffer())
+        }
+        deliver(.append(Append(previous: LogPosition(index: .zero, term: .zero), commit: first.index, entries: entries)))
+        try #require(new.replica?.applied == first.index)
+        #expect(new.replica?.fetch?.wanted == nil)
+        deliver(.snapshotOffer(later))
+        #expect(new.replica?.fetch?.wanted == later.index)
+    }
+
     @Test func aFullDiskDelaysASnapshotAndIsLoggedOnce() throws {
         var limits = Self.limits()
         limits.journal.freeBytesReserve = 0

@@ -41,6 +41,7 @@ extension ReplicationCore {
 
     /// Discards a snapshot that is no longer needed.
     private func endFetch(of replica: Replica) {
+        replica.renewUnmetOffer()
         guard let checkpoint = replica.fetch?.intake?.discard() else { return releaseFetch(of: replica) }
         var clearing = SnapshotFetch()
         clearing.phase = .clearing
@@ -290,5 +291,15 @@ extension ReplicationCore {
             }
             inbox.post { then($0, outcome) }
         }
+    }
+}
+
+extension Replica {
+    /// Requests another offer if the fetch that is ending was offered a later snapshot. Raft reports each offer only once, so the leader
+    /// would otherwise wait for this replica forever.
+    fileprivate func renewUnmetOffer() {
+        guard let fetch, fetch.isOffered, fetch.wanted > raft.applied else { return }
+        raft.reportSnapshotFailed()
+        core.markDirty(self)
     }
 }
