@@ -138,6 +138,8 @@ final class UncleanElection {
             verdicts.append((group, verdict))
         }
         if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
+        // Before the notifications, because another core can elect a leader at once.
+        let started = Set(orphans.compactMap(\.group))
         var waits: [RaftGroupID: [NodeID]] = [:]
         for (group, verdict) in verdicts {
             switch verdict {
@@ -147,7 +149,6 @@ final class UncleanElection {
             }
         }
         let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
-        let started = Set(orphans.compactMap(\.group))
         InterruptedTransactions(runtime: runtime, liveCluster: liveCluster, peerClient: peerClient) { [self] areAborted in
             mayCommitInPart = !areAborted
             finish(waits, before: started)
