@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(11)
+    public static let known = first...FeatureLevel(13)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -78,4 +78,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let fitnessReports = FeatureLevel(11)
     /// The metadata records a restore from the archive until it is complete, and the archive's owner writes heartbeats.
     public static let restoreInProgress = FeatureLevel(11)
+    /// Share groups exist (KIP-932), and partitions store their delivery state.
+    public static let shareGroups = FeatureLevel(12)
+    /// Nodes serve the schema registry, and protect its topic.
+    public static let schemaRegistry = FeatureLevel(13)
 }
