@@ -91,6 +91,7 @@ let package = Package(
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
+        module("ShareDelivery", ["Environment", "KafkaProtocol", bytes]),
         module("RecordFormats", [protobuf]),
 
         // Replication
@@ -113,12 +114,12 @@ let package = Package(
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module(
             "Storage",
-            ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", bytes, deque, algorithms]),
+            ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", "ShareDelivery", bytes, deque, algorithms]),
         module(
             "PeerCalls",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Raft", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
-                "TransactionCoordinator", "Storage", bytes,
+                "TransactionCoordinator", "Storage", "ShareDelivery", bytes,
             ]),
 
         // The node and its clients
@@ -133,7 +134,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", logging, bytes, deque,
+                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", logging, "ShareDelivery", bytes, deque,
             ]),
         module(
             "AdminHandlers",
@@ -175,14 +176,14 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "ShareDelivery", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "Platform", "PeerCalls", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "Platform", "PeerCalls", "CConsoleFiles", logging, "ShareDelivery", bytes, nioPosix, nioHTTP1, metrics,
             ]),
         module(
             "Simulator",
@@ -338,7 +339,7 @@ let layers: KeyValuePairs<String, [String]> = [
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
     "State": [
-        "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
+        "RecordLog", "ArchiveFormat", "ShareDelivery", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
         "TransactionCoordinator",
     ],
     "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
@@ -364,7 +365,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "AdminHandlers", "ArchiveRestore",
+    "AdminHandlers", "ArchiveRestore", "ShareDelivery",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

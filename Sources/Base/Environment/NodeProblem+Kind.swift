@@ -51,6 +51,9 @@ extension NodeProblem {
         /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that
         /// the problem names. For a group in `Assigning`, read the coordinator's log.
         package static let rebalanceStuck = Kind("rebalance_stuck")
+        /// Degraded: A share group's dead letters cannot be written. Their records stay unfinished. Remedy: Create the dead-letter topic
+        /// with `errors.deadletterqueue.group.enable=true`, or fix the reported cause.
+        package static let deadLettersStalled = Kind("dead_letters_stalled")
         /// Unavailable: Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has
         /// space. Remedy: Enlarge the disk, delete topics or shorten their retention.
         package static let diskFull = Kind("disk_full")
@@ -148,7 +151,7 @@ extension NodeProblem {
             notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
             rebalanceStuck, listenerWaiting, slowDisk, outOfFiles, writesStalled, replicaStalled, transactionStalled, damagedData,
             lostHistory, secondCluster, archiveIncomplete, recoveryPointStalled, erasureOverdue, archiveNotOwned, archiveMisplaced,
-            archiveAhead, restoreIncomplete, publishingStalled,
+            archiveAhead, restoreIncomplete, publishingStalled, deadLettersStalled,
         ]
     }
 }

@@ -19,6 +19,7 @@ public struct Limits: Sendable {
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()
+    public var shares = ShareLimits()
 
     public init() {}
 }

@@ -19,6 +19,9 @@ public struct MemoryLimits: Sendable {
     public var peers: Int { bytesMax / 8 }
     /// The newest records of partitions, for consumers at the end. At the limit the oldest go.
     public var tails: Int { bytesMax / 8 }
+    /// The delivery state and the sessions of share groups, in addition to the shares above. At the limit, groups with much state get no
+    /// new records, and new sessions are rejected.
+    public var shareGroups: Int { max(128 << 20, bytesMax / 4) }
 
     public init() {}
 }

@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Sets the start offsets of a share group (KIP-932).
+/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records.
 ///
 /// Request, v0, flexible.
 public struct AlterShareGroupOffsetsRequest: RequestMessage {
@@ -15,6 +15,12 @@ public struct AlterShareGroupOffsetsRequest: RequestMessage {
     public var groupId: String = ""
     /// All versions.
     public var topics: [Topic] = []
+    /// All versions, tag 10000.
+    public var redrives: [Redrive] = []
+    /// All versions, tag 10001.
+    public var redriveDryRun: Bool = false
+    /// All versions, tag 10002.
+    public var redriveForced: Bool = false
 
     public init() {}
 
@@ -23,14 +29,54 @@ public struct AlterShareGroupOffsetsRequest: RequestMessage {
         let topicsCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<Topic>.stride)
         self.topics.reserveCapacity(topicsCount)
         for _ in 0..<topicsCount { self.topics.append(try Topic(from: &reader, version: version)) }
-        try reader.skipTags()
+        var tags = try reader.tagCount()
+        while tags > 0 {
+            let tag = try reader.openTag()
+            switch tag.number {
+            case 10000:
+                let redrivesCount = try reader.arrayCount(true, wireBytes: 7, memoryBytes: MemoryLayout<Redrive>.stride)
+                self.redrives = []
+                self.redrives.reserveCapacity(redrivesCount)
+                for _ in 0..<redrivesCount { self.redrives.append(try Redrive(from: &reader, version: version)) }
+            case 10001:
+                self.redriveDryRun = try reader.bool()
+            case 10002:
+                self.redriveForced = try reader.bool()
+            default: reader.skipTag()
+            }
+            try reader.closeTag(tag)
+            tags -= 1
+        }
     }
 
     public func write(to writer: inout WireWriter, version: Int16) {
         writer.string(self.groupId, true)
         writer.arrayCount(self.topics.count, true)
         for index in self.topics.indices { self.topics[index].write(to: &writer, version: version) }
-        writer.noTags()
+        var tags: UInt32 = 0
+        let hasRedrives = !self.redrives.isEmpty
+        if hasRedrives { tags += 1 }
+        let hasRedriveDryRun = self.redriveDryRun != false
+        if hasRedriveDryRun { tags += 1 }
+        let hasRedriveForced = self.redriveForced != false
+        if hasRedriveForced { tags += 1 }
+        writer.tagCount(tags)
+        if hasRedrives {
+            let mark = writer.beginTag(10000)
+            writer.arrayCount(self.redrives.count, true)
+            for index in self.redrives.indices { self.redrives[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasRedriveDryRun {
+            let mark = writer.beginTag(10001)
+            writer.bool(self.redriveDryRun)
+            writer.endTag(mark)
+        }
+        if hasRedriveForced {
+            let mark = writer.beginTag(10002)
+            writer.bool(self.redriveForced)
+            writer.endTag(mark)
+        }
     }
 }
 
@@ -80,6 +126,34 @@ extension AlterShareGroupOffsetsRequest {
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.int32(self.partitionIndex)
             writer.int64(self.startOffset)
+            writer.noTags()
+        }
+    }
+}
+
+extension AlterShareGroupOffsetsRequest {
+    /// Within ``AlterShareGroupOffsetsRequest``.
+    public struct Redrive: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var partitionIndex: Int32 = 0
+        /// All versions.
+        public var offsets: [Int64] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.partitionIndex = try reader.int32()
+            self.offsets = try reader.int64s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32(self.partitionIndex)
+            writer.int64s(self.offsets, true)
             writer.noTags()
         }
     }

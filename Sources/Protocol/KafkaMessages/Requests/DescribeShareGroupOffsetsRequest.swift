@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Tells the start offsets of share groups (KIP-932).
+/// Tells the start offsets of share groups (KIP-932). The fields with tags from 10000 on are Martlet's: they inspect the deliveries.
 ///
 /// Request, v0 to v1, flexible.
 public struct DescribeShareGroupOffsetsRequest: RequestMessage {
@@ -37,6 +37,12 @@ extension DescribeShareGroupOffsetsRequest {
         public var groupId: String = ""
         /// All versions, may be null.
         public var topics: [Topic]? = []
+        /// All versions, tag 10000.
+        public var includeDelivery: Bool = false
+        /// All versions, tag 10001.
+        public var unfinishedFrom: Int64 = 0
+        /// All versions, tag 10002.
+        public var unfinishedMax: Int32 = 0
 
         public init() {}
 
@@ -50,7 +56,21 @@ extension DescribeShareGroupOffsetsRequest {
             } else {
                 self.topics = nil
             }
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 10000:
+                    self.includeDelivery = try reader.bool()
+                case 10001:
+                    self.unfinishedFrom = try reader.int64()
+                case 10002:
+                    self.unfinishedMax = try reader.int32()
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
@@ -61,7 +81,29 @@ extension DescribeShareGroupOffsetsRequest {
             } else {
                 writer.nullArray(true)
             }
-            writer.noTags()
+            var tags: UInt32 = 0
+            let hasIncludeDelivery = self.includeDelivery != false
+            if hasIncludeDelivery { tags += 1 }
+            let hasUnfinishedFrom = self.unfinishedFrom != 0
+            if hasUnfinishedFrom { tags += 1 }
+            let hasUnfinishedMax = self.unfinishedMax != 0
+            if hasUnfinishedMax { tags += 1 }
+            writer.tagCount(tags)
+            if hasIncludeDelivery {
+                let mark = writer.beginTag(10000)
+                writer.bool(self.includeDelivery)
+                writer.endTag(mark)
+            }
+            if hasUnfinishedFrom {
+                let mark = writer.beginTag(10001)
+                writer.int64(self.unfinishedFrom)
+                writer.endTag(mark)
+            }
+            if hasUnfinishedMax {
+                let mark = writer.beginTag(10002)
+                writer.int32(self.unfinishedMax)
+                writer.endTag(mark)
+            }
         }
     }
 }

@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Sets the start offsets of a share group (KIP-932).
+/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records.
 ///
 /// Response, v0, flexible.
 public struct AlterShareGroupOffsetsResponse: ThrottledResponse {
@@ -18,6 +18,8 @@ public struct AlterShareGroupOffsetsResponse: ThrottledResponse {
     public var errorMessage: String? = ""
     /// All versions.
     public var topics: [Topic] = []
+    /// All versions, tag 10000.
+    public var redrives: [Redrive] = []
 
     public init() {}
 
@@ -28,7 +30,20 @@ public struct AlterShareGroupOffsetsResponse: ThrottledResponse {
         let topicsCount = try reader.arrayCount(true, wireBytes: 19, memoryBytes: MemoryLayout<Topic>.stride)
         self.topics.reserveCapacity(topicsCount)
         for _ in 0..<topicsCount { self.topics.append(try Topic(from: &reader, version: version)) }
-        try reader.skipTags()
+        var tags = try reader.tagCount()
+        while tags > 0 {
+            let tag = try reader.openTag()
+            switch tag.number {
+            case 10000:
+                let redrivesCount = try reader.arrayCount(true, wireBytes: 9, memoryBytes: MemoryLayout<Redrive>.stride)
+                self.redrives = []
+                self.redrives.reserveCapacity(redrivesCount)
+                for _ in 0..<redrivesCount { self.redrives.append(try Redrive(from: &reader, version: version)) }
+            default: reader.skipTag()
+            }
+            try reader.closeTag(tag)
+            tags -= 1
+        }
     }
 
     public func write(to writer: inout WireWriter, version: Int16) {
@@ -37,7 +52,16 @@ public struct AlterShareGroupOffsetsResponse: ThrottledResponse {
         writer.nullableString(self.errorMessage, true)
         writer.arrayCount(self.topics.count, true)
         for index in self.topics.indices { self.topics[index].write(to: &writer, version: version) }
-        writer.noTags()
+        var tags: UInt32 = 0
+        let hasRedrives = !self.redrives.isEmpty
+        if hasRedrives { tags += 1 }
+        writer.tagCount(tags)
+        if hasRedrives {
+            let mark = writer.beginTag(10000)
+            writer.arrayCount(self.redrives.count, true)
+            for index in self.redrives.indices { self.redrives[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
     }
 }
 
@@ -95,6 +119,38 @@ extension AlterShareGroupOffsetsResponse {
             writer.int32(self.partitionIndex)
             writer.errorCode(self.errorCode)
             writer.nullableString(self.errorMessage, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension AlterShareGroupOffsetsResponse {
+    /// Within ``AlterShareGroupOffsetsResponse``.
+    public struct Redrive: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var partitionIndex: Int32 = 0
+        /// All versions.
+        public var errorCode: ErrorCode = .none
+        /// All versions.
+        public var outcomes: [Int8] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.partitionIndex = try reader.int32()
+            self.errorCode = try reader.errorCode()
+            self.outcomes = try reader.int8s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32(self.partitionIndex)
+            writer.errorCode(self.errorCode)
+            writer.int8s(self.outcomes, true)
             writer.noTags()
         }
     }

@@ -50,7 +50,7 @@ package enum GroupConfigs {
             return ConfigProblem(
                 "\(kind).heartbeat.interval.ms", String(heartbeat), allowed: "less than \(kind).session.timeout.ms (\(session))")
         }
-        return nil
+        return ShareDeliveryConfigs.problem(in: configs)
     }
 
     private static func resolved(
@@ -65,16 +65,17 @@ package enum GroupConfigs {
         return config
     }
 
-    private static let entries: [Entry] = [
+    private static let entries = (ofMembership + ofDelivery).sorted { $0.config.name < $1.config.name }
+
+    private static let ofDelivery: [Entry] =
+        ShareDeliveryConfigs.ofGroup.map { Entry(config: $0, broker: nil) }
+        + ShareDeliveryConfigs.bounded.map { Entry(config: $0.own.definition, broker: ($0.value.name, $0.low.name, $0.high.name)) }
+
+    private static let ofMembership: [Entry] = [
         consumer(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
         consumer(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
         consumer(sessionTimeout, "The session timeout of this consumer group's members."),
-        stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
         stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this share group's members."),
-        stored(
-            "share.isolation.level", .string, "read_uncommitted", .oneOf(["read_uncommitted", "read_committed"]),
-            "The isolation level of a share group: whether it reads uncommitted records."),
-        stored("share.record.lock.duration.ms", .int, "30000", .within(15000, 60000), "How long a member may hold the lock on a record."),
         stored("share.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this share group's members."),
         stored(
             "streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this streams group's members."),

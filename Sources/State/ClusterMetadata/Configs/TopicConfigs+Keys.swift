@@ -88,6 +88,9 @@ extension TopicConfigs {
         "retention.ms", .long, "\(TopicSettingDefaults.retentionHours * hour)", .atLeast(-1), broker: "log.retention.ms",
         coarser: [(BrokerConfigs.logRetentionMinutes.name, 60000), (BrokerConfigs.logRetentionHours.name, hour)],
         "The time after which a segment is deleted, counted from its newest record. -1: never.")
+    package static let deadLetterGroupEnable = key(
+        "errors.deadletterqueue.group.enable", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
+        "Whether share groups may write their dead letters to this topic.")
     package static let seaweedmqTopic = key(
         "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isListedOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
@@ -108,6 +111,7 @@ extension TopicConfigs {
         minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
         segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
+        deadLetterGroupEnable.definition,
     ]
 
     static let withoutEffect: [Definition] = [
