@@ -34,6 +34,12 @@ package protocol RestoreCluster {
     ///   - offsets: by topic.
     ///   - restore: the restore that holds these topics; nil if none does.
     func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, as restore: PendingRestore?) throws
+
+    /// By topic and partition. Partitions without a start offset are left out.
+    func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]]
+
+    /// - Parameter offsets: by topic.
+    func setStartOffsets(_ offsets: [String: [RecoveryPoint.Offset]], ofShareGroup group: String) throws
 }
 
 extension RestoreCluster {

@@ -12,6 +12,7 @@ import RecordLog
 ///     other topics: count 4, each id
 ///     offsets: count 4, each group | topic | count 4, each partition 4 | offset 8 | metadata
 ///     group shards: count 4, each 8
+///     only in version 2, which a point with share groups has: for each entry of the offsets, whether it is of a share group 1
 ///     CRC-32C of the preceding bytes 4
 ///
 /// Numbers are big-endian. A string is preceded by its length in 4 bytes.
@@ -31,6 +32,8 @@ package struct RecoveryPoint: Equatable, Sendable {
         package var group: String
         package var topic: String
         package var offsets: [Offset]
+        /// Whether these are the start offsets of a share group.
+        package var isShareGroup = false
 
         package init(group: String, topic: String, offsets: [Offset]) { (self.group, self.topic, self.offsets) = (group, topic, offsets) }
     }
@@ -57,6 +60,7 @@ package struct RecoveryPoint: Equatable, Sendable {
 
     private static let magic: UInt32 = 0x4D52_5054
     private static let version: UInt16 = 1
+    private static let versionWithShareGroups: UInt16 = 2
 
     package init(offsets: [GroupOffsets] = []) { self.offsets = offsets }
 
@@ -85,7 +89,8 @@ package struct RecoveryPoint: Equatable, Sendable {
             for element in list { each(element) }
         }
         writer.write(Self.magic)
-        writer.write(Self.version)
+        let hasShareGroups = offsets.contains(where: \.isShareGroup)
+        writer.write(hasShareGroups ? Self.versionWithShareGroups : Self.version)
         writer.write(takenAt)
         write(clusterID)
         write(topics) { topic in
@@ -104,6 +109,7 @@ package struct RecoveryPoint: Equatable, Sendable {
             }
         }
         write(groupShards) { writer.write($0) }
+        if hasShareGroups { for entry in offsets { writer.write(UInt8(entry.isShareGroup ? 1 : 0)) } }
         let finished = writer
         return ByteBuffer(bytes: finished.finishedWithChecksum())
     }
@@ -112,14 +118,16 @@ package struct RecoveryPoint: Equatable, Sendable {
         guard var reader = ByteReader(checksummed: Array(bytes.readableBytesView)), reader.read(UInt32.self) == Self.magic,
             let version = reader.read(UInt16.self)
         else { throw ArchiveObjectError("the object is not a recovery point, or its checksum is wrong") }
-        guard version == Self.version else {
+        guard version == Self.version || version == Self.versionWithShareGroups else {
             throw ArchiveObjectError("the recovery point has format version \(version), which needs a newer version of Martlet")
         }
         guard let takenAt = reader.read(Int64.self), let clusterID = Self.text(&reader), let topics = Self.list(&reader, Self.topic),
             let otherTopics = Self.list(&reader, Self.text), let offsets = Self.list(&reader, Self.groupOffsets),
-            let groupShards = Self.list(&reader, { $0.read(UInt64.self) }), reader.left == 0
+            let groupShards = Self.list(&reader, { $0.read(UInt64.self) }),
+            let kinds = reader.readBytes(version == Self.version ? 0 : offsets.count), reader.left == 0
         else { throw ArchiveObjectError("the recovery point cannot be decoded") }
         self.init(offsets: offsets)
+        for (index, kind) in kinds.enumerated() { self.offsets[index].isShareGroup = kind != 0 }
         (self.takenAt, self.clusterID, self.topics) = (takenAt, clusterID, topics)
         (self.otherTopics, self.groupShards) = (otherTopics, groupShards)
     }

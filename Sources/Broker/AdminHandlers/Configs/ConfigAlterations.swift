@@ -41,6 +41,7 @@ struct ConfigAlterer {
         var outcomes: [(ErrorCode, String?)] = []
         var wanted: [(place: Int, alteration: ConfigAlteration)] = []
         let targets = PublishingTargets(access: accessControl.access(of: request))
+        let deadLetters = DeadLetterSettingCheck(access: targets.access, localNode: localNode)
         for (place, resource) in resources.enumerated() {
             outcomes.append((.none, nil))
             if times[resource.key] != 1 {
@@ -54,6 +55,8 @@ struct ConfigAlterer {
                 let configs = alteration.operations.lazy.filter { $0.verb != .delete }.map { (name: $0.name, value: $0.value) }
                 if case .topic(let topic) = alteration.resource, let denial = targets.denial(of: configs, altering: topic) {
                     outcomes[place] = (.topicAuthorizationFailed, denial)
+                } else if case .group(let group) = alteration.resource, let refusal = deadLetters.refusal(of: alteration, of: group) {
+                    outcomes[place] = refusal
                 } else {
                     wanted.append((place, alteration))
                 }

@@ -27,9 +27,10 @@ struct OffsetsRestore {
     private typealias Offsets = [String: [Int32: RecoveryPoint.Offset]]
 
     func run(isDryRun: Bool) -> Outcome {
-        var (byGroup, outcome) = ([String: Offsets](), Outcome())
+        var (byGroup, isShareGroup, outcome) = ([String: Offsets](), [String: Bool](), Outcome())
         for topic in topics {
             for committed in content.offsets(of: topic) {
+                isShareGroup[committed.group] = committed.isShareGroup
                 for offset in committed.offsets {
                     // Producers may have appended records since the topic was created.
                     let parts = topic.restore.parts
@@ -43,7 +44,7 @@ struct OffsetsRestore {
         guard !isDryRun else { return Outcome(restoredGroups: byGroup.count) }
         for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
             do {
-                try restore(offsets, of: group, &outcome)
+                try restore(offsets, of: group, isShareGroup: isShareGroup[group] ?? false, &outcome)
             } catch {
                 outcome.failures.append("the offsets of group \(group.plain()): \(error)")
             }
@@ -52,8 +53,8 @@ struct OffsetsRestore {
     }
 
     /// An offset past the end is lowered to the end. Otherwise consumers would skip the records that are written next.
-    private func restore(_ offsets: Offsets, of group: String, _ outcome: inout Outcome) throws {
-        let committed = try cluster.committedOffsets(of: group)
+    private func restore(_ offsets: Offsets, of group: String, isShareGroup: Bool, _ outcome: inout Outcome) throws {
+        let committed = try isShareGroup ? cluster.startOffsets(ofShareGroup: group) : cluster.committedOffsets(of: group)
         var (new, kept) = ([String: [RecoveryPoint.Offset]](), [String]())
         for (topic, partitions) in offsets {
             for (partition, archived) in partitions.sorted(by: { $0.key < $1.key }) {
@@ -72,8 +73,9 @@ struct OffsetsRestore {
                     + "\(kept.sorted().joined(separator: ", ")). Stop its consumers, and move it with `martlet groups reset-offsets`")
         }
         let (waiting, others) = (new.filter { held.contains($0.key) }, new.filter { !held.contains($0.key) })
-        if !waiting.isEmpty { try cluster.commit(waiting, of: group, as: pending) }
-        if !others.isEmpty { try cluster.commit(others, of: group, as: nil) }
+        for (offsets, holder) in [(waiting, pending), (others, nil)] where !offsets.isEmpty {
+            try isShareGroup ? cluster.setStartOffsets(offsets, ofShareGroup: group) : cluster.commit(offsets, of: group, as: holder)
+        }
         if !new.isEmpty { outcome.restoredGroups += 1 }
     }
 }

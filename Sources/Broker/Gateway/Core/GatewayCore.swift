@@ -39,6 +39,9 @@ package final class GatewayCore {
     package let transactionParticipants: TransactionParticipants
 
     package let fetchWaits = FetchWaits()
+    package let shareLeaders: ShareLeaders
+    package let shareStates: ShareStateClient
+    let shareRequests: ShareRequests
     // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
@@ -95,6 +98,16 @@ package final class GatewayCore {
             runtime: runtime, localNode: shared.localNode, engine: engine, groupShards: coordinators,
             transactionalAppends: transactionalAppends)
 
+        let deadLetterTargets = DeadLetterTargets(
+            runtime: runtime, localNode: shared.localNode, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
+            topicCreator: topicCreator, controllerClient: controllerClient, producerIDs: producerIDs, problems: shared.problems)
+        shareLeaders = ShareLeaders(
+            runtime: runtime, localNode: shared.localNode, cluster: cluster, engine: engine, budget: shared.shareSessions.budget,
+            rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)
+        shareStates = ShareStateClient(runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient)
+        shareRequests = ShareRequests(
+            leaders: shareLeaders, sessions: shared.shareSessions, liveCluster: shared.liveCluster, accessControl: accessControl,
+            quotas: quotas, fetchWaits: fetchWaits)
         connections = CoreConnections(
             core: index, environment: shared.localNode.environment, limits: shared.localNode.limits.connections, budget: budget,
             server: self)
@@ -192,6 +205,7 @@ extension GatewayCore: RequestServer, RequestStarter {
 
     package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
+        shareRequests.connectionClosed(connection.id)
         disconnects.connectionClosed(connection, reason)
         connection.forwarding.take()?.connectionClosed(reason)
     }

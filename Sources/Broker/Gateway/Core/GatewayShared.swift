@@ -30,6 +30,8 @@ package final class GatewayShared: Sendable {
     package let refusals: Refusals
     package let quotas: QuotaMeter
     let fetchSessions: FetchSessions
+    let shareSessions: ShareSessions
+    let problems: NodeProblems
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
     package let limitRejections = LimitRejections()
@@ -53,6 +55,8 @@ package final class GatewayShared: Sendable {
         self.connections = ConnectionRegistry(limits.connections)
         self.fetchSessions = FetchSessions(
             random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant)
+        self.shareSessions = ShareSessions(limits, staticConfigs: localNode.staticConfigs)
+        self.problems = problems
         self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archive,

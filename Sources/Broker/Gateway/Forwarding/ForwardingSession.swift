@@ -16,6 +16,8 @@ final class ForwardingSession {
     private var channels: [NodeID: ForwardingChannel] = [:]
     /// A fetch has channels of its own, because a long poll would delay the responses after it. These are free for the next fetch.
     private var idleFetchChannels: [NodeID: ForwardingChannel] = [:]
+    /// By the number of their share session.
+    private var shareChannels: [UInt64: [NodeID: ForwardingChannel]] = [:]
     /// The channel whose serving node may be holding a heartbeat.
     private var heartbeatChannel: ForwardingChannel?
     /// Since when fetches have had partitions without a reachable leader.
@@ -54,6 +56,20 @@ final class ForwardingSession {
 
     func returnFetchChannel(_ channel: ForwardingChannel, to node: NodeID) {
         if channel.isOpen, closeReason == nil, idleFetchChannels[node] == nil { idleFetchChannels[node] = channel } else { channel.close() }
+    }
+
+    func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
+        if let channel = shareChannels[session]?[node], channel.isOpen { return channel }
+        let channel = ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
+        shareChannels[session, default: [:]][node] = channel
+        return channel
+    }
+
+    /// Closes each channel of a share session when its requests have their responses.
+    func closeShareChannels(of session: UInt64) {
+        for (_, channel) in (shareChannels.removeValue(forKey: session) ?? [:]).sorted(by: { $0.key < $1.key }) where channel.isOpen {
+            channel.send(ApiVersionsRequest(), version: 0, clientID: connection.latestClientID) { [weak channel] _ in channel?.close() }
+        }
     }
 
     // MARK: - Held heartbeats
@@ -119,6 +135,10 @@ final class ForwardingSession {
             channel.close(isByClient: closeReason?.isByClient ?? false, hasFetched: connection.fetches.hasFetched)
         }
         for (_, channel) in idleFetchChannels.sorted(by: { $0.key < $1.key }) { channel.close() }
+        for (_, channels) in shareChannels.sorted(by: { $0.key < $1.key }) {
+            for (_, channel) in channels.sorted(by: { $0.key < $1.key }) { channel.close() }
+        }
+        shareChannels = [:]
         (channels, idleFetchChannels, heartbeatChannel) = ([:], [:], nil)
     }
 }

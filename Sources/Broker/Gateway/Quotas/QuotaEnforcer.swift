@@ -68,6 +68,12 @@ package final class QuotaEnforcer {
         return false
     }
 
+    /// Charges the records of a ShareFetch response. They are locked already, so the client gets them and is throttled afterwards.
+    func chargeAcquired(_ bytes: Int, for request: Request) {
+        guard bytes > 0, let limit = request.context.quotas?[.fetchedBytes] else { return }
+        throttle(request, for: meter.charge(Double(bytes), to: limit, at: runtime.now))
+    }
+
     /// Pauses a new connection if its address exceeds its connection rate.
     /// - Returns: false if so many connections wait already that this one must be closed.
     func admit(_ connection: Connection) -> Bool {

@@ -35,6 +35,8 @@ extension Route {
                 fetchSessions: $0.shared.fetchSessions, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
                 workers: $0.workers, partitions: $0.partitions, fetchWaits: $0.fetchWaits)
         },
+        Route { ShareAcknowledgeHandler(shares: $0.shareRequests) },
+        Route { ShareFetchHandler(shares: $0.shareRequests) },
 
         // Records
         Route { DeleteRecordsHandler(cluster: $0.cluster, partitions: $0.partitions) },

@@ -81,7 +81,43 @@ final class RecoveryAttempt {
 
     private func captureOffsets() {
         point.takenAt = context.environment.clock.wallTime.milliseconds
-        require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, _ in attempt.captureEnds() }
+        require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, shards in
+            if shards.contains(where: { $0.stableOffset > 0 }) { attempt.captureShareStarts() } else { attempt.captureEnds() }
+        }
+    }
+
+    /// The start offsets of share groups are in the partitions. Like other offsets, all are read before the first end.
+    private func captureShareStarts() {
+        var byNode: [NodeID: [RaftGroupID]] = [:]
+        for mark in partitions { if let node = leaders[mark.group] { byNode[node, default: []].append(mark.group) } }
+        guard !byNode.isEmpty else { return captureEnds() }
+        var responses: [[ShareStart]?] = []
+        for (node, groups) in byNode.sorted(by: { $0.key < $1.key }) {
+            send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
+                responses.append(response ?? nil)
+                guard responses.count == byNode.count else { return }
+                guard responses.allSatisfy({ $0 != nil }) else { return attempt.fail("a partition does not report its share groups") }
+                attempt.add(responses.flatMap { $0 ?? [] })
+                attempt.captureEnds()
+            }
+        }
+    }
+
+    private func add(_ starts: [ShareStart]) {
+        let byPartition = Dictionary(grouping: starts, by: \.partition)
+        for topic in topics {
+            var byGroup: [Name: [RecoveryPoint.Offset]] = [:]
+            for (index, partition) in topic.partitions.enumerated() {
+                for start in byPartition[partition.group] ?? [] {
+                    byGroup[Name(start.group), default: []].append(.init(partition: Int32(index), offset: start.offset, metadata: ""))
+                }
+            }
+            for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
+                var entry = RecoveryPoint.GroupOffsets(group: group.text, topic: topic.name, offsets: offsets)
+                entry.isShareGroup = true
+                point.offsets.append(entry)
+            }
+        }
     }
 
     private func captureEnds() {

@@ -56,6 +56,13 @@ struct PeerHandlers: Sendable {
         table.add(AbortTransactionsCall.self) { abortTransactions($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
         table.add(PendingParticipantsCall.self) { findPendingParticipants($0, respond: $2) }
+        table.add(ShareStateCall.self) { call, _, respond in
+            home.post { $0.gateway.shareLeaders.operations.perform(call.requests, done: respond) }
+        }
+        table.add(DeadLettersCall.self) { call, _, respond in
+            cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
+        }
+        table.add(ShareStartsCall.self) { findShareStarts($0, respond: $2) }
         return table
     }
 
@@ -149,6 +156,14 @@ struct PeerHandlers: Sendable {
                     if let all = results.add(marks, at: index) { respond(all.flatMap { $0 }) }
                 }
             }
+        }
+    }
+
+    private func findShareStarts(_ call: ShareStartsCall, respond: @escaping Respond<ShareStartsCall>) {
+        gather(from: cores) { core in
+            core.gateway.shareLeaders.startOffsets(in: call.partitions.filter(core.context.owns))
+        } done: { (found: [[ShareStart]?]) in
+            respond(found.contains { $0 == nil } ? nil : found.flatMap { $0 ?? [] })
         }
     }
 

@@ -17,6 +17,8 @@ package struct CoreReport: Sendable {
     package var selfRepair: SelfRepairCounts
     package var rebalanceJoins: DurationHistogram
     package var rebalanceSyncs: DurationHistogram
+    /// One report for each share group in each partition that this core leads.
+    package var shares: [SharePartitionReport]
 }
 
 extension NodeCore {
@@ -30,6 +32,7 @@ extension NodeCore {
             transactions: gateway.transactions.all.filter(\.isLeading).map { ($0.logic.shown, $0.logic.tally) },
             selfRepair: selfRepairCounts,
             rebalanceJoins: coordinators.rebalances.joins,
-            rebalanceSyncs: coordinators.rebalances.syncs)
+            rebalanceSyncs: coordinators.rebalances.syncs,
+            shares: gateway.shareLeaders.reports)
     }
 }

@@ -27,4 +27,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     ArchiveFlushCall.self,  // 180
     HistoryReport.self,  // 200
     ReplicaHistoriesCall.self,  // 201
+    ShareStateCall.self,  // 210
+    DeadLettersCall.self,  // 211
+    ShareStartsCall.self,  // 212
 ]

@@ -86,7 +86,7 @@ package struct RecoveryMark: PeerValue, Equatable {
     /// For a partition, its high watermark. For a transaction shard, the number of commits whose markers are not all written. For a group
     /// shard, the number of its groups.
     package var value: Int64
-    /// A partition's last stable offset.
+    /// A partition's last stable offset. For a group shard, 1 if it has share groups.
     package var stableOffset: Int64
 
     package init(group: RaftGroupID, term: UInt64 = 0, value: Int64 = 0, stableOffset: Int64 = 0) {

@@ -175,6 +175,46 @@ struct ConnectedCluster: RestoreCluster, Sendable {
         return committed.reduce(into: [:]) { $0[$1.key.topic, default: [:]][$1.key.partition] = $1.value.offset }
     }
 
+    func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]] {
+        let request = DescribeShareGroupOffsetsRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (group, nil) }] }
+        let topics = try blocking {
+            try await client.retrying { [client] () async throws(KafkaClientError) -> [DescribeShareGroupOffsetsResponse.Topic] in
+                let groups = try await client.send(request, to: .coordinator(group)).groups
+                let topics = groups.flatMap(\.topics)
+                for code in groups.map(\.errorCode) + topics.flatMap(\.partitions).map(\.errorCode) where !code.isNone {
+                    throw .refused(code, about: "share group \(group)", detail: nil)
+                }
+                return topics
+            }
+        }
+        var offsets: [String: [Int32: Int64]] = [:]
+        for topic in topics {
+            for partition in topic.partitions where partition.startOffset >= 0 {
+                offsets[topic.topic, default: [:]][partition.partitionIndex] = partition.startOffset
+            }
+        }
+        return offsets
+    }
+
+    func setStartOffsets(_ offsets: [String: [RecoveryPoint.Offset]], ofShareGroup group: String) throws {
+        var request = AlterShareGroupOffsetsRequest()
+        request.groupId = group
+        for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
+            var topic = AlterShareGroupOffsetsRequest.Topic()
+            topic.topic = name
+            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.startOffset) = (entry.partition, entry.offset) } }
+            request.topics.append(topic)
+        }
+        try blocking { [request] in
+            try await client.retrying { [client] () async throws(KafkaClientError) in
+                let response = try await client.send(request, to: .coordinator(group))
+                for code in [response.errorCode] + response.topics.flatMap(\.partitions).map(\.errorCode) where !code.isNone {
+                    throw .refused(code, about: "share group \(group)", detail: response.errorMessage)
+                }
+            }
+        }
+    }
+
     func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, as restore: PendingRestore?) throws {
         try blocking {
             if let restore { return try await commit(offsets, of: group, memberID: restore.memberID) }

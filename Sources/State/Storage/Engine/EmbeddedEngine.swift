@@ -15,6 +15,7 @@ package final class EmbeddedEngine: StorageEngine {
     private var sorted: [Partition]?
 
     private let archiverType: any PartitionArchiving.Type
+    private let shareObserver = ShareRoleObserver()
 
     /// - Parameter archiver: the implementation of tiered storage.
     package init(archiver: any PartitionArchiving.Type) { archiverType = archiver }
@@ -26,6 +27,7 @@ package final class EmbeddedEngine: StorageEngine {
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
         partition.archiverType = archiverType
+        partition.shareObserver = shareObserver
         (partitions[partition.group], sorted) = (partition, nil)
     }
 
@@ -117,6 +119,13 @@ package final class EmbeddedEngine: StorageEngine {
     package func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
         partitions[group]?.state.waiters.remove(registration)
     }
+
+    package func shares(of group: RaftGroupID) -> PartitionShares? {
+        guard let state = partitions[group]?.state, let leadership = state.leadership, !state.isToBeRestored else { return nil }
+        return PartitionShares(partition: state, engine: self, leaderEpoch: leadership.epoch)
+    }
+
+    package func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) { shareObserver.roleChanged = observer }
 
     package func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }

@@ -32,6 +32,12 @@ package protocol StorageEngine: AnyObject {
         forDataAt offset: Int64, in partition: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64?
     func cancelWait(_ registration: UInt64, in partition: RaftGroupID)
+    /// The delivery state of the partition's share groups; nil unless this replica leads and serves.
+    func shares(of partition: RaftGroupID) -> PartitionShares?
+
+    /// Calls `observer` whenever a partition that has share groups has changed its role or was removed.
+    func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void)
+
     /// Bytes on disk and offsets, for log directories and metrics; nil if the partition is not here.
     func usage(of partition: RaftGroupID) -> PartitionUsage?
 }

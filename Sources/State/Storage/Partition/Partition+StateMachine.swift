@@ -3,6 +3,7 @@ package import NIOCore
 package import Raft
 import RecordLog
 package import Replication
+import ShareDelivery
 
 extension Partition: StateMachine {
     package var isDamaged: Bool { state.log.isDamaged }
@@ -70,6 +71,7 @@ extension Partition: StateMachine {
         case .compaction(let command): if command.replay(in: state) { snapshotOnlyThrough = entry.index }
         case .archive(let command): return command.replay(entry, in: state)
         case .publishing(let command): command.replay(in: state)
+        case .shares(let command): command.replay(in: state)
         }
         return true
     }
@@ -91,6 +93,7 @@ extension Partition: StateMachine {
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
         state.waiters.wakeAll()
+        if !state.image.shares.isEmpty { shareObserver?.roleChanged(group) }
     }
 
     private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
@@ -106,6 +109,7 @@ extension Partition: StateMachine {
         state.log.stopCleaning()
         state.changeRole(to: .removed)
         state.waiters.wakeAll()
+        if !state.image.shares.isEmpty { shareObserver?.roleChanged(group) }
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {

@@ -14,6 +14,7 @@ enum PartitionEntry: Equatable, Sendable {
     case compaction(CompactionCommand)
     case archive(ArchivingCommand)
     case publishing(PublishingCommand)
+    indirect case shares(ShareCommand)
 
     /// The batch that the entry appends to the log, if any.
     var batch: ByteBuffer? {
@@ -36,6 +37,7 @@ enum PartitionEntry: Equatable, Sendable {
         case .compaction(let command): command.frame.encoded
         case .archive(let command): command.frame.encoded
         case .publishing(let command): command.frame.encoded
+        case .shares(let command): command.frame.encoded
         }
     }
 
@@ -59,6 +61,7 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = CompactionCommand(frame) { return .compaction(command) }
         if let command = ArchivingCommand(frame) { return .archive(command) }
         if let command = PublishingCommand(frame) { return .publishing(command) }
+        if let command = ShareCommand(frame) { return .shares(command) }
         return nil
     }
 }

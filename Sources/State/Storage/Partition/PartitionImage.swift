@@ -1,6 +1,7 @@
 package import Environment
 import KafkaRecords
 package import NIOCore
+import ShareDelivery
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
 /// epochs.
@@ -13,6 +14,7 @@ package struct PartitionImage: Hashable, Sendable {
     var compaction = CompactionProgress()
     var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
+    var shares = DeliveryTable()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
     /// cluster's level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
@@ -56,12 +58,13 @@ package struct PartitionImage: Hashable, Sendable {
 extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
-        FeatureLevel.abortIndex, FeatureLevel.namedMarkers)
+        FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     package func encoded(at level: FeatureLevel) -> ByteBuffer {
-        let level = max(level, featureLevel)
+        // A partition without share groups keeps the format without their section.
+        let level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
@@ -69,6 +72,7 @@ extension PartitionImage {
         transactions.encode(into: &buffer, at: level)
         archive.encode(into: &buffer, at: level)
         publishing.encode(into: &buffer, at: level)
+        if level >= FeatureLevel.shareGroups { shares.encode(into: &buffer) }
         return buffer
     }
 
@@ -81,6 +85,7 @@ extension PartitionImage {
             let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.states.compactMap(\.transactionStart)),
             let archive = PartitionArchive(reading: &bytes, at: level),
             let publishing = PublishingProgress(reading: &bytes, at: level),
+            let shares = level >= FeatureLevel.shareGroups ? DeliveryTable(reading: &bytes) : DeliveryTable(),
             bytes.readableBytes == 0
         else { return nil }
         featureLevel = level
@@ -90,5 +95,6 @@ extension PartitionImage {
         self.transactions = transactions
         self.archive = archive
         self.publishing = publishing
+        self.shares = shares
     }
 }

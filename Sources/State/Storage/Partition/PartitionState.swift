@@ -6,6 +6,7 @@ import NIOCore
 import Raft
 import RecordLog
 import Replication
+import ShareDelivery
 import Synchronization
 
 /// What the parts that change a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry. The other
@@ -68,6 +69,11 @@ final class PartitionState {
     subscript(compaction _: CompactionCommand.WriteKey) -> CompactionProgress {
         get { image.compaction }
         _modify { yield &image.compaction }
+    }
+
+    subscript(shares _: ShareCommand.WriteKey) -> DeliveryTable {
+        get { image.shares }
+        _modify { yield &image.shares }
     }
 
     subscript(publishing _: PublishingCommand.WriteKey) -> PublishingProgress {

@@ -77,6 +77,9 @@ final class ScriptedEngine: StorageEngine {
         done(offsetOutcome)
     }
 
+    func shares(of partition: RaftGroupID) -> PartitionShares? { nil }
+    func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) {}
+
     func usage(of group: RaftGroupID) -> PartitionUsage? {
         partitions[group].map { PartitionUsage(bytes: 0, logStart: 3, highWatermark: $0.end, segments: 1) }
     }

@@ -167,6 +167,33 @@ final class SimulatedCommand: RestoreCluster {
         return offsets
     }
 
+    func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]] {
+        let request = DescribeShareGroupOffsetsRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (group, nil) }] }
+        let topics = try send(request, version: 1).groups.flatMap(\.topics)
+        var offsets: [String: [Int32: Int64]] = [:]
+        for topic in topics {
+            for partition in topic.partitions where partition.startOffset >= 0 {
+                offsets[topic.topic, default: [:]][partition.partitionIndex] = partition.startOffset
+            }
+        }
+        return offsets
+    }
+
+    func setStartOffsets(_ offsets: [String: [RecoveryPoint.Offset]], ofShareGroup group: String) throws {
+        var request = AlterShareGroupOffsetsRequest()
+        request.groupId = group
+        for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
+            var topic = AlterShareGroupOffsetsRequest.Topic()
+            topic.topic = name
+            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.startOffset) = (entry.partition, entry.offset) } }
+            request.topics.append(topic)
+        }
+        try write("set the start offsets of \(group)")
+        let response = try send(request, version: 0)
+        try #require(response.errorCode == .none)
+        for partition in response.topics.flatMap(\.partitions) { try #require(partition.errorCode == .none) }
+    }
+
     func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, as restore: PendingRestore?) throws {
         try write("commit \(group)")
         var request = OffsetCommitRequest()

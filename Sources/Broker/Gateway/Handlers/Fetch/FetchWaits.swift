@@ -1,6 +1,14 @@
 import Environment
 import KafkaProtocol
 
+/// A Fetch or ShareFetch request that waits for records.
+protocol LongPoll: AnyObject {
+    /// Responds soon, with what the request has.
+    func endLongPoll()
+    /// Ends the request without a response, because its connection has closed.
+    func abandon()
+}
+
 /// Finds the waiting fetches of one core: by ticket when a partition changes, and by connection when a long poll must end early.
 package final class FetchWaits {
     /// Identifies a ``PartitionWait`` to other cores, which must not hold the object itself.
@@ -11,7 +19,7 @@ package final class FetchWaits {
     private var waits: [Ticket: PartitionWait] = [:]
     private var lastTicket = Ticket(number: 0)
     /// The fetches that have waited at least once and have not responded yet.
-    private var longPolls: [ConnectionID: [PendingFetch]] = [:]
+    private var longPolls: [ConnectionID: [any LongPoll]] = [:]
 
     var isEmpty: Bool { waits.isEmpty && longPolls.isEmpty }
 
@@ -30,9 +38,9 @@ package final class FetchWaits {
 
     // MARK: - By connection
 
-    func addLongPoll(_ fetch: PendingFetch, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
+    func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
 
-    func removeLongPoll(_ fetch: PendingFetch, on connection: ConnectionID) {
+    func removeLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) {
         longPolls[connection]?.removeAll { $0 === fetch }
         if longPolls[connection]?.isEmpty ?? false { longPolls[connection] = nil }
     }

@@ -9,7 +9,7 @@ import Storage
 ///
 /// The fetch reads all its partitions. If that yields too little, it waits until a partition changes, and then reads all of them again.
 /// Records that must first be downloaded from the archive are awaited in the same way as records that have yet to be produced.
-final class PendingFetch {
+final class PendingFetch: LongPoll {
     private enum State {
         /// The cores that own the partitions are reading them.
         case reading(coresLeft: Int)

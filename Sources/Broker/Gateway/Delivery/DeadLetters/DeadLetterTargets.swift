@@ -1,0 +1,63 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import NIOCore
+import PeerCalls
+import Replication
+
+/// Finds, creates and writes to dead-letter topics. Confined to its core.
+struct DeadLetterTargets {
+    /// Why dead letters cannot be written, for the operator.
+    struct Obstacle: Error { var reason: String }
+
+    let runtime: CoreRuntime
+    let localNode: LocalNode
+    let cluster: ClusterState
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    let topicCreator: TopicCreator
+    let controllerClient: ControllerClient
+    let producerIDs: ProducerIDBlock
+    let problems: NodeProblems
+
+    private static let responseMax: Duration = .seconds(5)
+
+    /// Finds a topic that accepts dead letters, and creates it if that is enabled.
+    func find(_ name: String, for source: String, done: @escaping (Result<TopicRecord, Obstacle>) -> Void) {
+        let fail = { (reason: String) in done(.failure(Obstacle(reason: "topic \(name) \(reason)"))) }
+        let (prefix, enable) = (ShareDeliveryConfigs.deadLetterPrefix, TopicConfigs.deadLetterGroupEnable)
+        guard name.hasPrefix(cluster.settings[prefix]) else {
+            return fail("does not start with \(cluster.settings[prefix]) (\(prefix.name))")
+        }
+        guard name != source else { return fail("is the topic of the failed records") }
+        if let topic = cluster.metadata.topics[name] {
+            guard enable.value(in: topic.configs) else { return fail("does not have \(enable.name)=true") }
+            guard !cluster.policy(of: topic).settings.cleanup.compacts else { return fail("is compacted, which would lose dead letters") }
+            return done(.success(topic))
+        }
+        guard cluster.settings[ShareDeliveryConfigs.deadLetterAutoCreate], PendingRestore(in: cluster.metadata) == nil else {
+            return fail("does not exist")
+        }
+        let configs = [ConfigUpdate(name: enable.name, value: "true"), ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "delete")]
+        topicCreator.createTopics([TopicCreation(name: name, id: topicCreator.newTopicID(), configs: configs)]) { result in
+            switch result.map(\.first) {
+            case .failure(let error): fail("cannot be created: \(error)")
+            case .success(.failure(let error)): fail("cannot be created: \(error.message ?? "\(error.kind)")")
+            case .success: fail("is being created")
+            }
+        }
+    }
+
+    /// - Parameter done: gets nil when the batch is committed.
+    func append(_ batch: ByteBuffer, to topic: TopicRecord, partition index: Int32, done: @escaping (Obstacle?) -> Void) {
+        let fail = { (reason: String) in done(Obstacle(reason: "partition \(topic.name)-\(index) \(reason)")) }
+        guard let partition = topic.partitions.dropFirst(Int(index)).first?.group, let leader = liveCluster.leader(of: partition)?.node
+        else { return fail("has no leader") }
+        runtime.ask(for: Self.responseMax) {
+            peerClient.send(DeadLettersCall(partition: partition, batch: batch), to: leader, done: $0)
+        } done: { (response: ErrorCode??) in
+            guard let code = response ?? nil else { return fail("does not respond") }
+            if code.isNone { done(nil) } else { fail("rejects them: \(code)") }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import ShareDelivery
+import Storage
+
+/// Writes the dead letters of one share group and partition, a batch at a time, and retries for ever. The README of `ShareDelivery`
+/// explains why each is written exactly once.
+final class DeadLetterWriter {
+    private enum Phase: Equatable {
+        case idle
+        case writing
+        case paused(until: Instant)
+    }
+
+    /// Why the attempts fail, and since when.
+    private(set) var trouble: (reason: String, since: Instant)?
+
+    private unowned let leader: SharePartitionLeader
+    private let targets: DeadLetterTargets
+    private var phase = Phase.idle
+    private var pause = RetryPause(.milliseconds(20)...Duration.seconds(1))
+    /// The id and the last epoch that this leader has used.
+    private var producer: (id: Int64, epoch: Int16)?
+
+    private static let lettersMax = 1000
+
+    init(_ leader: SharePartitionLeader, targets: DeadLetterTargets) { (self.leader, self.targets) = (leader, targets) }
+
+    var nextAttempt: Instant? { if case .paused(let end) = phase { end } else { nil } }
+
+    /// Starts an attempt if one is due. Call it while records are archiving.
+    func advance() {
+        guard phase != .writing, nextAttempt ?? .origin <= targets.runtime.now else { return }
+        phase = .writing
+        let (state, name) = (leader.state, leader.settings.deadLetterTopic)
+        let offsets = state.archivingOffsets(max: Self.lettersMax)
+        guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
+        if let write = state.deadLetterWrite, let topic = targets.cluster.metadata.topic(id: write.topicID) {
+            return compose(write.offsets, for: topic, bytesMax: .max) { $0.send($1, as: write, to: topic) }
+        }
+        // The target of a begun write may be missing only because this node's metadata is old.
+        guard let write = state.deadLetterWrite else { return findTarget(name, for: offsets) }
+        targets.controllerClient.perform(
+            { image in MetadataDecision([], image.topic(id: write.topicID) == nil) },
+            done: step { writer, isDeleted in
+                guard case .success(true) = isDeleted else { return writer.fail("this node has no current metadata of the topic") }
+                writer.findTarget(name, for: offsets)
+            })
+    }
+
+    private func findTarget(_ name: String, for offsets: [Int64]) {
+        let next = step { (writer, found: Result<TopicRecord, DeadLetterTargets.Obstacle>) in
+            switch found {
+            case .failure(let obstacle): writer.fail(obstacle.reason)
+            case .success(let topic): writer.compose(offsets, for: topic, bytesMax: DeadLetterBatch.usualBytesMax) { $0.begin($1, to: topic) }
+            }
+        }
+        targets.find(name, for: leader.partition.topic, done: next)
+    }
+
+    private func compose(_ offsets: [Int64], for topic: TopicRecord, bytesMax: Int, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void) {
+        let state = leader.state
+        var batch = DeadLetterBatch(
+            group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index,
+            copies: leader.settings.copiesDeadLetters, policy: targets.cluster.policy(of: topic).records,
+            letters: offsets.compactMap { offset in state.status(at: offset).map { .init(offset: offset, status: $0) } })
+        guard batch.copies else { return then(self, batch) }
+        let next = step { (writer, found: Result<[Record?], StorageError>) in
+            switch found {
+            case .failure(let error): writer.fail("the failed records cannot be read: \(error.cause)")
+            case .success(let records):
+                batch.letters = zip(batch.letters, records).map { .init(offset: $0.offset, status: $0.status, original: $1) }
+                then(writer, batch)
+            }
+        }
+        leader.reader.findRecords(at: batch.letters.map(\.offset), bytesMax: bytesMax, done: next)
+    }
+
+    private func begin(_ candidates: DeadLetterBatch, to topic: TopicRecord) {
+        guard let (id, epoch) = producer, epoch < .max - 1 else {
+            return targets.producerIDs.next(
+                step { writer, result in
+                    guard case .success(let id) = result else { return writer.fail("the controller does not assign a producer id") }
+                    writer.producer = (id, -1)
+                    writer.begin(candidates, to: topic)
+                })
+        }
+        producer = (id, epoch + 1)
+        var batch = candidates
+        batch.trimToFit()
+        let write = DeadLetterWrite(
+            topicID: topic.id, partition: leader.partition.index % Int32(topic.partitions.count), producerID: id, producerEpoch: epoch + 1,
+            offsets: batch.letters.map(\.offset))
+        commit(.beginDeadLetters(write)) { $0.send(batch, as: write, to: topic) }
+    }
+
+    private func send(_ batch: DeadLetterBatch, as write: DeadLetterWrite, to topic: TopicRecord) {
+        let appended = step { (writer, obstacle: DeadLetterTargets.Obstacle?) in
+            if let obstacle { writer.fail(obstacle.reason) } else { writer.archive(write.offsets) }
+        }
+        let encoded = step { (writer, bytes: Result<ByteBuffer, RecordsError>) in
+            switch bytes {
+            case .failure(let error): writer.fail("they cannot be encoded: \(error)")
+            case .success(let bytes): writer.targets.append(bytes, to: topic, partition: write.partition, done: appended)
+            }
+        }
+        let now = targets.runtime.environment.clock.wallTime.milliseconds
+        targets.runtime.runOnLane(work: { _ in Result { () throws(RecordsError) in try batch.encoded(as: write, at: now) } }, done: encoded)
+    }
+
+    private func archive(_ offsets: [Int64]) { commit(.archive(offsets)) { $0.noteSuccess() } }
+
+    private func commit(_ action: DeliveryCommand.Action, then: @escaping (DeadLetterWriter) -> Void) {
+        // A command fails only when the leader stops.
+        let error = leader.propose(action, done: step { writer, isCommitted in if isCommitted { then(writer) } })
+        if let error { fail("the source partition cannot be written: \(error.cause)") }
+    }
+
+    /// Wraps a callback, so that it does nothing after the leader has stopped.
+    private func step<Value>(_ body: @escaping (DeadLetterWriter, Value) -> Void) -> (Value) -> Void {
+        { [weak self, weak leader] value in if let self, leader?.isStopped == false { body(self, value) } }
+    }
+
+    // MARK: - Health
+
+    private var problemKey: String { "dead letters \(leader.id) \(leader.group.text)" }
+
+    /// Also call it when the leader stops.
+    func noteSuccess() {
+        if trouble != nil { targets.problems.set(problemKey, nil) }
+        (phase, trouble) = (.idle, nil)
+        pause.reset()
+    }
+
+    private func fail(_ reason: String) {
+        let now = targets.runtime.now
+        let since = trouble?.since ?? now
+        (phase, trouble) = (.paused(until: now + pause.failed()), (reason, since))
+        leader.schedule()
+        guard now - since >= targets.localNode.limits.shares.deadLetterStallMax else { return }
+        let remedy =
+            "create or fix the dead-letter topic, which needs \(TopicConfigs.deadLetterGroupEnable.name)=true, or change the group's "
+            + "\(ShareDeliveryConfigs.deadLetterTopic.name); writing resumes by itself"
+        targets.problems.set(
+            problemKey, NodeProblem(.deadLettersStalled, "the dead letters of \(leader.name) cannot be written: \(reason)", remedy: remedy))
+    }
+}

@@ -1,0 +1,19 @@
+import Synchronization
+
+/// The memory of a node's share sessions, and of the delivery state in the partitions that it leads. Any thread.
+final class ShareBudget: Sendable {
+    /// The setting from which the limit follows.
+    static let setting = "limits.memory.bytes-max"
+
+    let bytesMax: Int
+    private let used = Atomic<Int>(0)
+
+    init(bytesMax: Int) { self.bytesMax = bytesMax }
+
+    var bytes: Int { used.load(ordering: .relaxed) }
+    /// From here on, only groups with little state may grow. The rest is for them, and for the sessions that work off the others' state.
+    var isTight: Bool { bytes >= bytesMax / 8 * 7 }
+    var isFull: Bool { bytes >= bytesMax }
+
+    func add(_ change: Int) { if change != 0 { used.wrappingAdd(change, ordering: .relaxed) } }
+}

@@ -1,0 +1,84 @@
+import KafkaProtocol
+import ShareDelivery
+import Synchronization
+
+/// An error of one partition or of a whole request, with its message for the client.
+struct ShareFailure: Error, Sendable {
+    var code: ErrorCode
+    var message: String?
+
+    init(_ code: ErrorCode, _ message: String? = nil) { (self.code, self.message) = (code, message) }
+
+    static let notLeader = ShareFailure(.notLeaderOrFollower)
+    /// Kafka has no code for this either.
+    static let noState = ShareFailure(
+        .unknownServerError, "The share group has no state in this partition: no member is assigned it, or the group was deleted")
+}
+
+/// A ShareFetch request as its partitions see it. They acquire records from one allowance, on any core.
+///
+/// A partition serves its claims in order, so a new record wakes one of a thousand waiting fetches. Closing a claim cancels it everywhere
+/// without a message.
+final class ShareClaim: Sendable {
+    /// What a partition reports to the fetch.
+    enum Report: Sendable {
+        /// The partition has nothing more now, and keeps the claim.
+        case waiting
+        case failed(ShareFailure)
+        /// Follows each successful ``ShareClaim/acquire(_:)``. nil: the node turned out not to lead any more.
+        case granted(Acquisition?)
+    }
+
+    private struct State {
+        var allowance: FetchAllowance
+        var isClosed = false
+        var grants = 0
+    }
+
+    let group: Name
+    let holder: LockHolder
+    /// The fetch's core, and its number there.
+    let home: (core: Int, fetch: UInt64)
+    private let state: Mutex<State>
+
+    init(group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), allowance: FetchAllowance) {
+        (self.group, self.holder, self.home) = (group, holder, home)
+        state = Mutex(State(allowance: allowance))
+    }
+
+    /// nil if the fetch takes no more records.
+    var allowance: FetchAllowance? { state.withLock { $0.isClosed || $0.allowance.isUsedUp ? nil : $0.allowance } }
+
+    /// - Returns: nil if nothing was acquired.
+    func acquire(_ body: (inout FetchAllowance) -> Acquisition) -> Acquisition? {
+        state.withLock { state in
+            guard !state.isClosed else { return nil }
+            let taken = body(&state.allowance)
+            guard !taken.ranges.isEmpty else { return nil }
+            state.grants += 1
+            return taken
+        }
+    }
+
+    /// Charges records that another node has acquired.
+    /// - Returns: how many of them the fetch may keep.
+    func charge(records: Int, bytes: Int) -> Int {
+        state.withLock { state in
+            let fits = !state.allowance.hasAcquired || bytes <= state.allowance.bytes
+            let kept = !fits ? 0 : state.allowance.isStrict ? min(records, max(0, state.allowance.records)) : records
+            guard kept > 0 else { return 0 }
+            state.allowance.records -= kept
+            state.allowance.bytes -= bytes
+            state.allowance.hasAcquired = true
+            return kept
+        }
+    }
+
+    /// - Returns: the number of ``Report/granted(_:)`` reports that the fetch gets in all.
+    func close() -> Int {
+        state.withLock { state in
+            state.isClosed = true
+            return state.grants
+        }
+    }
+}

@@ -1,0 +1,33 @@
+import ClusterMetadata
+import KafkaProtocol
+import ShareDelivery
+
+/// The settings that are in force for one share group.
+struct ShareDeliverySettings: Equatable {
+    var rules = DeliveryRules()
+    let offsetReset: ShareOffsetReset
+    let committedOnly: Bool
+    let deadLetterTopic: String
+    let copiesDeadLetters: Bool
+
+    init(of group: Name, in cluster: ClusterState) {
+        let (own, broker) = (cluster.metadata.groupConfigs[group.text] ?? [:], cluster.settings)
+        // Releases without share groups stored any text.
+        offsetReset = ShareOffsetReset(ShareDeliveryConfigs.autoOffsetReset.value(in: own)) ?? .latest
+        committedOnly = ShareDeliveryConfigs.isolationLevel.value(in: own) == "read_committed"
+        deadLetterTopic = ShareDeliveryConfigs.deadLetterTopic.value(in: own)
+        copiesDeadLetters = ShareDeliveryConfigs.deadLetterCopyEnable.value(in: own)
+        rules.lockDuration = .milliseconds(Self.lockMilliseconds(of: group, in: cluster))
+        rules.deliveryCountLimit = ShareDeliveryConfigs.deliveryCountLimit.value(in: own, broker)
+        rules.locksMax = ShareDeliveryConfigs.recordLocksMax.value(in: own, broker)
+        rules.allowsRenewal = ShareDeliveryConfigs.renewEnable.value(in: own)
+        rules.backoff = ShareDeliveryConfigs.retryBackoff.value(in: own)
+        rules.backoffMax = ShareDeliveryConfigs.retryBackoffMax.value(in: own)
+        rules.ordersByKey = ShareDeliveryConfigs.ordering.value(in: own) == "key"
+        rules.writesDeadLetters = !deadLetterTopic.isEmpty
+    }
+
+    static func lockMilliseconds(of group: Name, in cluster: ClusterState) -> Int32 {
+        Int32(clamping: ShareDeliveryConfigs.lockMilliseconds.value(in: cluster.metadata.groupConfigs[group.text] ?? [:], cluster.settings))
+    }
+}

@@ -1,0 +1,350 @@
+import ClusterMetadata
+import DequeModule
+import Environment
+import KafkaProtocol
+import Raft
+import RecordLog
+import Replication
+import ShareDelivery
+import Storage
+
+/// Hosts the `Dispatcher` of one share group in one partition: reads its records, proposes its changes, and serves the waiting fetches.
+/// It lives until the leadership ends or the state is replaced. Confined to the partition's core.
+///
+/// Every event only schedules ``run()``, which does all work that has become possible.
+final class SharePartitionLeader {
+    private struct Waiter {
+        var claim: ShareClaim
+        var position: Int
+        /// The last entry when the fetch arrived.
+        var since: LogIndex
+    }
+
+    let group: Name
+    let id: RaftGroupID
+    let epoch: Int64
+    let partition: PartitionShares
+    let reader: ShareLogReader
+    private(set) var settings: ShareDeliverySettings
+    private(set) var dispatcher: Dispatcher
+    private(set) var isStopped = false
+
+    private unowned let host: ShareLeaders
+    private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
+    private var windows = WindowCache()
+    private var waiters = Deque<Waiter>()
+    /// The waiters that have not been told yet that there is nothing for them.
+    private var newcomers: [Waiter] = []
+    private var purgeAt = 64
+    private var settingsVersion: UInt64
+    private var isScheduled = false
+    /// Whether records, or the start offset, are being looked up.
+    private var isReading = false
+    private var isTrimming = false
+    private var timer: (id: Timers.ID, at: Instant)?
+    private var dataWait: UInt64?
+    private var chargedBytes = 0
+
+    private static let changesPerEntry = 10000
+    private static let retryPause: Duration = .milliseconds(50)
+    /// A group may use this much while the budget is tight.
+    private static let littleBytes = 64 << 10
+
+    init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
+        (self.group, self.id, epoch, self.partition, self.host) = (group, id, state.epoch, partition, host)
+        reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
+        settingsVersion = host.cluster.metadata.version
+        settings = ShareDeliverySettings(of: group, in: host.cluster)
+        let environment = host.runtime.environment
+        dispatcher = Dispatcher(
+            state, rules: settings.rules, random: environment.random(for: "retry jitter"),
+            at: DeliveryTime(environment.clock.now, environment.clock.wallTime))
+    }
+
+    var state: DeliveryState {
+        guard let state = partition.table[group] else { violated("a share group's leader must stop when its state is deleted") }
+        return state
+    }
+
+    /// For log lines and problems.
+    var name: String { "share group \(group.text.prefix(bytesMax: 256).debugDescription) in \(partition.topic)-\(partition.index)" }
+
+    private var time: DeliveryTime { DeliveryTime(host.runtime.now, host.runtime.environment.clock.wallTime) }
+
+    func stop() {
+        isStopped = true
+        if let timer { host.runtime.cancelTimer(timer.id) }
+        if let dataWait { host.engine.cancelWait(dataWait, in: id) }
+        host.budget.add(-chargedBytes)
+        deadLetters.noteSuccess()
+        failWaiters(.notLeader)
+    }
+
+    // MARK: - Events
+
+    func schedule() {
+        guard !isScheduled else { return }
+        isScheduled = true
+        host.runtime.inbox.post { [group, id] in $0.shareLeaders[group, id]?.run() }
+    }
+
+    func add(_ claim: ShareClaim, position: Int, isConfirmed: Bool) {
+        if waiters.count >= purgeAt {
+            waiters.removeAll { $0.claim.allowance == nil }
+            newcomers.removeAll { $0.claim.allowance == nil }
+            purgeAt = 2 * waiters.count + 64
+        }
+        let waiter = Waiter(claim: claim, position: position, since: isConfirmed ? .zero : partition.lastEntry)
+        waiters.append(waiter)
+        newcomers.append(waiter)
+        schedule()
+    }
+
+    /// - Parameter done: gets nil once the acknowledgements are committed.
+    func acknowledge(_ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, done: @escaping (ShareFailure?) -> Void) {
+        guard acknowledgements.allSatisfy({ $0.offsets.upperBound <= partition.offsets.upperBound }) else {
+            return done(ShareFailure(.invalidRequest, "An acknowledged offset is past the end of the partition"))
+        }
+        refreshSettings()
+        do throws(AcknowledgementError) {
+            execute(try dispatcher.plan(acknowledgements, by: holder, state, at: time), done: done)
+        } catch {
+            let message =
+                switch error {
+                case .notAcquired(let offset):
+                    "The member does not hold offset \(offset): its lock has expired, or the partition's leader has changed"
+                case .renewalDisabled: "The group does not allow renewals: see \(ShareDeliveryConfigs.renewEnable.name)"
+                }
+            done(ShareFailure(.invalidRecordState, message))
+        }
+    }
+
+    /// - Parameter done: gets nil if the plan has taken effect, and this node has proved that it leads.
+    func execute(_ plan: Dispatcher.Plan, done: @escaping (ShareFailure?) -> Void) {
+        let respond = { (isDone: Bool) in done(isDone ? nil : .notLeader) }
+        if !plan.changes.isEmpty, let error = propose(.change(plan.changes), done: respond) {
+            return done(ShareFailure(ErrorCode(error, to: .shareAcknowledge)))
+        }
+        dispatcher.confirm(plan, state, at: time)
+        if plan.changes.isEmpty { partition.confirmLeadership(since: partition.lastEntry, respond) }
+        if !waiters.isEmpty { schedule() }
+    }
+
+    func release(session: UInt64) {
+        refreshSettings()
+        dispatcher.release(session: session, at: time)
+        if !dispatcher.unproposed.isEmpty { schedule() }
+    }
+
+    /// - Parameter done: gets whether the action has taken effect, and this leader is still running.
+    /// - Returns: why the log has rejected the action. `done` is not called then.
+    func propose(_ action: DeliveryCommand.Action, done: @escaping (Bool) -> Void = { _ in }) -> StorageError? {
+        do throws(StorageError) {
+            try partition.propose(DeliveryCommand(group: group, epoch: epoch, action: action)) { [weak self] isCommitted in
+                guard isCommitted, let self, !isStopped else { return done(false) }
+                dispatcher.committed(action, state, at: time)
+                schedule()
+                done(true)
+            }
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    // MARK: - Work
+
+    private func run() {
+        isScheduled = false
+        refreshSettings()
+        dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
+        while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
+        if !waiters.isEmpty { if state.hasStarted { serveWaiters() } else { chooseStart() } }
+        if !isReading, !isScheduled {
+            let told = newcomers
+            newcomers = []
+            for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
+        }
+        proposeOwnChanges()
+        if state.archivingCount > 0 { deadLetters.advance() }
+
+        let now = host.runtime.now
+        let (keepsBlocked, start) = (settings.rules.ordersByKey && !host.budget.isTight, state.startOffset)
+        windows.evict(at: now) { keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound }
+        if host.budget.isTight { windows.shrink(to: 0) }
+        let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount
+        host.budget.add(bytes - chargedBytes)
+        chargedBytes = bytes
+        if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
+        if let next = deadLetters.nextAttempt { wake(at: next) }
+    }
+
+    private func wake(at deadline: Instant) {
+        guard deadline < timer?.at ?? .distantFuture else { return }
+        if let timer { host.runtime.cancelTimer(timer.id) }
+        let id = host.runtime.setTimer(at: deadline) { [weak self] in
+            self?.timer = nil
+            self?.schedule()
+        }
+        timer = (id, deadline)
+    }
+
+    private func refreshSettings() {
+        let version = host.cluster.metadata.version
+        guard version != settingsVersion else { return }
+        let new = ShareDeliverySettings(of: group, in: host.cluster)
+        if new.committedOnly != settings.committedOnly { windows.shrink(to: 0) }
+        if new != settings { schedule() }
+        (settings, settingsVersion) = (new, version)
+        dispatcher.configure(new.rules, state, at: time)
+    }
+
+    private func proposeOwnChanges() {
+        while !dispatcher.unproposed.isEmpty {
+            let changes = Array(dispatcher.unproposed.prefix(Self.changesPerEntry))
+            guard propose(.change(changes)) == nil else { return wake(at: host.runtime.now + Self.retryPause) }
+            dispatcher.unproposed.removeFirst(changes.count)
+        }
+        guard !isTrimming, state.hasStarted,
+            let trim = state.neededTrim(logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
+        else { return }
+        isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
+    }
+
+    private func chooseStart() {
+        guard !isReading else { return }
+        isReading = true
+        let end = partition.offsets.upperBound
+        switch settings.offsetReset {
+        case .earliest: start(at: .success(partition.offsets.lowerBound))
+        case .latest: start(at: .success(end))
+        case .byDuration(let milliseconds):
+            let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
+            host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in
+                if let self, !isStopped { start(at: found.map { $0.offset < 0 ? end : $0.offset }) }
+            }
+        }
+    }
+
+    private func start(at offset: Result<Int64, StorageError>) {
+        do throws(StorageError) {
+            if let error = propose(.start(try offset.get()), done: { [weak self] _ in self?.isReading = false }) { throw error }
+        } catch {
+            isReading = false
+            failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
+        }
+    }
+
+    // MARK: - Serving fetches
+
+    private func serveWaiters() {
+        let readable = partition.readableEnd(committedOnly: settings.committedOnly)
+        let end = hasRoom() ? readable : min(readable, state.end)
+        if let next = nextRead(below: end) { read(from: next.offset, withKeys: next.withKeys) }
+        while let waiter = waiters.first {
+            let taken = waiter.claim.acquire { allowance in
+                dispatcher.acquire(from: windows.inOrder, below: end, for: waiter.claim.holder, within: &allowance, state, at: time)
+            }
+            // If a fetch that has nothing yet gets nothing, neither do those after it.
+            if taken == nil, waiter.claim.allowance?.hasAcquired == false { break }
+            waiters.removeFirst()
+            if let taken { grant(taken, to: waiter) }
+        }
+        guard !waiters.isEmpty else { return }
+        if nextRead(below: end) != nil { return schedule() }
+        if let dataWait { host.engine.cancelWait(dataWait, in: id) }
+        let inbox = host.runtime.inbox
+        dataWait = host.engine.wait(forDataAt: readable, in: id, mayFollow: false, committedOnly: settings.committedOnly) { [group, id] in
+            inbox.post { $0.shareLeaders[group, id]?.run() }
+        }
+    }
+
+    /// A deposed leader must not deliver records that its successor has seen acknowledged.
+    private func grant(_ taken: Acquisition, to waiter: Waiter) {
+        windows.noteUse(of: taken, at: host.runtime.now)
+        if newcomers.first?.claim === waiter.claim { newcomers.removeFirst() }
+        partition.confirmLeadership(since: waiter.since) { [weak host] isLeading in
+            host?.report(.granted(isLeading ? taken : nil), to: waiter.claim, at: waiter.position)
+        }
+    }
+
+    private func failWaiters(_ failure: ShareFailure) {
+        let (failed, told) = (waiters, newcomers)
+        (waiters, newcomers) = ([], [])
+        for waiter in failed { host.report(.failed(failure), to: waiter.claim, at: waiter.position) }
+        for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
+    }
+
+    /// Whether the state may grow. Reports the limit if not.
+    func hasRoom() -> Bool {
+        let isAtLimit = state.rangeCount >= host.localNode.limits.shares.unfinishedRangesMax
+        guard isAtLimit || host.budget.isTight && state.byteCount > Self.littleBytes else { return true }
+        noteLimit(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
+        return false
+    }
+
+    private func noteLimit(_ limit: String) {
+        host.rejections.note(
+            "new records of a share group", of: group.text, limit: limit,
+            reason: "\(name) has too many unfinished records for \(limit), and gets only retries: see `martlet groups describe`",
+            in: host.runtime.environment)
+    }
+
+    private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
+        guard !isReading, dispatcher.hasFreeLocks, let first = waiters.first else { return nil }
+        if let offset = dispatcher.firstReady(), offset < end, !windows.has(offset) { return (offset, false) }
+        guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
+            return nil
+        }
+        let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
+        guard isAtLimit || host.budget.isTight && dispatcher.keyedCount > Self.littleBytes / 64 else { return (offset, true) }
+        // A backlog of few keys reaches the limit too, but keeps moving.
+        if dispatcher.isIdle { noteLimit(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
+        return nil
+    }
+
+    private func read(from offset: Int64, withKeys: Bool) {
+        isReading = true
+        let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
+        let committedOnly = settings.committedOnly
+        var hasReturned = false
+        defer { hasReturned = true }
+        reader.readWindow(from: offset, isSmall: isLoneRetry || host.budget.isTight, committedOnly: committedOnly, withKeys: withKeys) {
+            [weak self] result in
+            guard let self, !isStopped else { return }
+            isReading = false
+            switch result {
+            case .success(let (window, keys)) where committedOnly == settings.committedOnly:
+                windows.insert(window, at: host.runtime.now)
+                if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
+            case .success, .failure(.offsetOutOfRange): break
+            case .failure(let error): failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
+            }
+            if hasReturned { schedule() }
+        }
+    }
+
+    // MARK: - Reports
+
+    /// The result lacks the oldest timestamp, which `oldest` looks up.
+    func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {
+        // An idle group learns here that retention has deleted its records.
+        if state.rangeCount > 0, state.startOffset < partition.offsets.lowerBound { schedule() }
+        var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
+        (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
+        return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
+    }
+
+    var report: SharePartitionReport {
+        let (figures, oldest) = describe(from: 0, rangesMax: 0, maySearch: false)
+        let now = host.runtime.environment.clock.wallTime.milliseconds
+        return SharePartitionReport(
+            group: group.text, topic: partition.topic, partition: partition.index, figures: figures,
+            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: dispatcher.tally, bytes: chargedBytes)
+    }
+}
+
+extension RecordTimeLookup {
+    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
+    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
+}

@@ -1,0 +1,94 @@
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+import ShareDelivery
+
+/// Collects the results of a request's partitions. The response lists each topic and partition once.
+struct ShareResponseBuilder {
+    private let exchange: ShareExchange
+    private unowned let shares: ShareRequests
+    private var topics: [ShareFetchResponse.Topic] = []
+    private var topicPlaces: [KafkaUUID: Int] = [:]
+    private var places: [SharedPartition: Int] = [:]
+
+    init(_ exchange: ShareExchange, _ shares: ShareRequests) { (self.exchange, self.shares) = (exchange, shares) }
+
+    mutating func list(_ partition: SharedPartition) { update(partition) { _ in } }
+
+    mutating func setAcknowledged(_ partition: SharedPartition, _ failure: ShareFailure?) {
+        update(partition) { if let failure { ($0.acknowledgeErrorCode, $0.acknowledgeErrorMessage) = (failure.code, failure.message) } }
+    }
+
+    mutating func setFailed(_ partition: SharedPartition, _ failure: ShareFailure) {
+        update(partition) { ($0.errorCode, $0.errorMessage) = (failure.code, failure.message) }
+    }
+
+    mutating func setAcquired(_ partition: SharedPartition, _ taken: Acquisition) {
+        var records = ByteBuffer()
+        if taken.batches.count == 1 {
+            records = taken.batches[0]
+        } else {
+            records.reserveCapacity(taken.byteCount)
+            for batch in taken.batches { records.writeImmutableBuffer(batch) }
+        }
+        let ranges: [ShareFetchResponse.AcquiredRecord] = taken.ranges.map { offsets, count in
+            .with { ($0.firstOffset, $0.lastOffset, $0.deliveryCount) = (offsets.lowerBound, offsets.upperBound - 1, count) }
+        }
+        update(partition) { ($0.records, $0.acquiredRecords) = (records, ranges) }
+    }
+
+    func makeFetchResponse() -> ShareFetchResponse {
+        var response = ShareFetchResponse()
+        (response.errorMessage, response.topics) = (nil, topics)
+        response.acquisitionLockTimeoutMs = ShareDeliverySettings.lockMilliseconds(of: exchange.group, in: shares.cluster)
+        for (topicPlace, topic) in topics.enumerated() {
+            for (place, result) in topic.partitions.enumerated()
+            where result.errorCode == .notLeaderOrFollower || result.acknowledgeErrorCode == .notLeaderOrFollower {
+                let hint = shares.leaderHint(for: SharedPartition(topicID: topic.topicId, index: result.partitionIndex), to: exchange.request)
+                response.topics[topicPlace].partitions[place].currentLeader = .with {
+                    ($0.leaderId, $0.leaderEpoch) = (hint?.node.nodeId ?? -1, hint?.epoch ?? -1)
+                }
+                if let node = hint?.node, !response.nodeEndpoints.contains(where: { $0.nodeId == node.nodeId }) {
+                    response.nodeEndpoints.append(node)
+                }
+            }
+        }
+        return response
+    }
+
+    func makeAcknowledgeResponse() -> ShareAcknowledgeResponse {
+        let fetch = makeFetchResponse()
+        var response = ShareAcknowledgeResponse()
+        (response.errorMessage, response.acquisitionLockTimeoutMs) = (nil, fetch.acquisitionLockTimeoutMs)
+        response.nodeEndpoints = fetch.nodeEndpoints.map { node in
+            .with { ($0.nodeId, $0.host, $0.port, $0.rack) = (node.nodeId, node.host, node.port, node.rack) }
+        }
+        response.topics = fetch.topics.map { topic in
+            let partitions: [ShareAcknowledgeResponse.Partition] = topic.partitions.map { result in
+                .with {
+                    $0.partitionIndex = result.partitionIndex
+                    ($0.errorCode, $0.errorMessage) = (result.acknowledgeErrorCode, result.acknowledgeErrorMessage)
+                    $0.currentLeader.leaderId = result.currentLeader.leaderId
+                    $0.currentLeader.leaderEpoch = result.currentLeader.leaderEpoch
+                }
+            }
+            return .with { ($0.topicId, $0.partitions) = (topic.topicId, partitions) }
+        }
+        return response
+    }
+
+    private mutating func update(_ partition: SharedPartition, _ change: (inout ShareFetchResponse.Partition) -> Void) {
+        let topic = topicPlaces[partition.topicID] ?? topics.count
+        if topic == topics.count {
+            topicPlaces[partition.topicID] = topic
+            topics.append(.with { $0.topicId = partition.topicID })
+        }
+        let place = places[partition] ?? topics[topic].partitions.count
+        if place == topics[topic].partitions.count {
+            places[partition] = place
+            topics[topic].partitions.append(
+                .with { ($0.partitionIndex, $0.errorMessage, $0.acknowledgeErrorMessage, $0.records) = (partition.index, nil, nil, ByteBuffer()) })
+        }
+        change(&topics[topic].partitions[place])
+    }
+}

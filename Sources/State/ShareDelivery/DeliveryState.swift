@@ -1,0 +1,177 @@
+package import KafkaProtocol
+
+/// What the log says about a record.
+package struct RecordStatus: Hashable, Sendable {
+    /// The raw values are stored.
+    package enum Phase: UInt8, Sendable {
+        case available
+        /// Available, after its holder let the lock expire or lost its session.
+        case abandoned
+        /// Rejected by a member. Its dead letter is not written yet.
+        case rejected
+        /// Delivered too often. Its dead letter is not written yet.
+        case exhausted
+        /// Accepted, or there is no record to deliver.
+        case finished
+        /// Finished without success.
+        case failed
+    }
+
+    /// When an available record may be delivered, in milliseconds since the epoch; 0 for at once.
+    package var due: Int64 = 0
+    package var deliveryCount: Int16 = 0
+    package var phase = Phase.available
+
+    var isArchiving: Bool { phase == .rejected || phase == .exhausted }
+    var isFinished: Bool { phase == .finished || phase == .failed }
+}
+
+package struct RecordChange: Equatable, Sendable {
+    package var offsets: Range<Int64>
+    package var status: RecordStatus
+}
+
+/// A batch of dead letters that may or may not have reached its target. Whoever leads sends it until the target confirms it.
+package struct DeadLetterWrite: Hashable, Sendable {
+    package var topicID: KafkaUUID
+    package var partition: Int32
+    package var producerID: Int64
+    /// Each batch has an epoch of its own and starts at sequence 0, so it does not depend on what the target knows of earlier ones.
+    package var producerEpoch: Int16
+    package var offsets: [Int64]
+
+    package init(topicID: KafkaUUID, partition: Int32, producerID: Int64, producerEpoch: Int16, offsets: [Int64]) {
+        (self.topicID, self.partition, self.offsets) = (topicID, partition, offsets)
+        (self.producerID, self.producerEpoch) = (producerID, producerEpoch)
+    }
+}
+
+/// The replicated state of one share group in one partition.
+package struct DeliveryState: Hashable, Sendable {
+    package internal(set) var epoch: Int64
+    /// The records from here on are available, with a delivery count of 0. Negative until the start offset is chosen.
+    package internal(set) var end: Int64
+    /// The log no longer has the records below this offset.
+    package internal(set) var floor: Int64 = 0
+    var unfinished = RangeMap<RecordStatus>()
+    /// The part of `unfinished` that waits for dead letters.
+    var archiving = OffsetSet()
+    var failed = OffsetSet()
+    package internal(set) var deadLetterWrite: DeadLetterWrite?
+
+    package var hasStarted: Bool { end >= 0 }
+    package var startOffset: Int64 { unfinished.first?.range.lowerBound ?? end }
+    package var rangeCount: Int { unfinished.runCount }
+    package var archivingCount: Int64 { archiving.offsetCount }
+    package var byteCount: Int { unfinished.byteCount + archiving.byteCount + failed.byteCount }
+
+    /// nil if the record is finished.
+    package func status(at offset: Int64) -> RecordStatus? { span(at: offset).value }
+
+    func span(at offset: Int64) -> (value: RecordStatus?, end: Int64) {
+        guard offset < end else { return (RecordStatus(), .max) }
+        let span = unfinished.span(at: offset)
+        return (span.value, min(span.end, end))
+    }
+
+    /// The first offsets that wait for dead letters.
+    package func archivingOffsets(max count: Int) -> [Int64] { Array(archiving.runs.lazy.flatMap(\.range).prefix(count)) }
+
+    /// The number of unfinished offsets among those that the log has (KIP-1226).
+    package func lag(in log: Range<Int64>) -> Int64 {
+        let deleted = unfinished.runs(in: 0..<log.lowerBound).reduce(0) { $0 + $1.range.length }
+        return unfinished.offsetCount - deleted + max(0, log.upperBound - max(end, log.lowerBound))
+    }
+
+    /// What the leader should log so that the state describes no deleted records, and remembers no more failures than it may.
+    package func neededTrim(logStart: Int64, failedRangesMax: Int) -> DeliveryCommand.Action? {
+        if failed.runCount > failedRangesMax {
+            let kept = failed.runs.dropFirst(failed.runCount - failedRangesMax * 7 / 8).first
+            return .forgetFailures(below: kept?.range.lowerBound ?? end)
+        }
+        return logStart > floor && min(startOffset, failed.first?.range.lowerBound ?? .max) < logStart ? .trim(below: logStart) : nil
+    }
+
+    // MARK: - Replay
+
+    mutating func apply(_ action: DeliveryCommand.Action) {
+        switch action {
+        case .create, .reset, .delete: break
+        case .start(let offset): if !hasStarted { end = offset }
+        case .change(let changes): if hasStarted { for change in changes { apply(change) } }
+        case .trim(let offset):
+            for run in unfinished.runs(in: 0..<offset) where !run.value.isArchiving { unfinished.remove(run.range) }
+            failed.remove(0..<offset)
+            (floor, end) = (max(floor, offset), max(end, offset))
+        case .forgetFailures(let offset): failed.remove(0..<offset)
+        case .beginDeadLetters(let write): deadLetterWrite = write
+        case .archive(let offsets):
+            deadLetterWrite = nil
+            for offset in offsets where archiving.contains(offset) {
+                apply(RecordChange(offsets: offset..<offset + 1, status: RecordStatus(phase: .failed)))
+            }
+        }
+    }
+
+    private mutating func apply(_ change: RecordChange) {
+        let (offsets, status) = (change.offsets, change.status)
+        if offsets.lowerBound > end { unfinished.set(end..<offsets.lowerBound, to: RecordStatus()) }
+        end = max(end, offsets.upperBound)
+        if status.isArchiving {
+            unfinished.set(offsets, to: status)
+            return archiving.insert(offsets)
+        }
+        unfinished.remove(offsets)
+        archiving.remove(offsets)
+        let kept = offsets.clamped(to: floor..<Int64.max)
+        if status.phase == .failed { failed.insert(kept) } else { failed.remove(kept) }
+        if !status.isFinished { unfinished.set(kept, to: status) }
+    }
+}
+
+/// An entry of a partition's log that changes the delivery state of one share group.
+package struct DeliveryCommand: Equatable, Sendable {
+    package enum Action: Equatable, Sendable {
+        case create(startOffset: Int64)
+        case reset(startOffset: Int64)
+        case delete
+        /// Chooses the start offset of a state that has none.
+        case start(Int64)
+        case change([RecordChange])
+        case trim(below: Int64)
+        case forgetFailures(below: Int64)
+        case beginDeadLetters(DeadLetterWrite)
+        /// The dead letters of these records are written, or are no longer wanted.
+        case archive([Int64])
+    }
+
+    package var group: Name
+    /// A command that was decided on a state which has since been replaced has no effect.
+    package var epoch: Int64
+    package var action: Action
+
+    package init(group: Name, epoch: Int64, action: Action) { (self.group, self.epoch, self.action) = (group, epoch, action) }
+}
+
+/// The delivery state of all share groups in one partition.
+package struct DeliveryTable: Hashable, Sendable {
+    var states: [Name: DeliveryState] = [:]
+
+    package init() {}
+
+    package var isEmpty: Bool { states.isEmpty }
+    package var count: Int { states.count }
+    package var groups: [Name] { states.keys.sorted() }
+    package subscript(group: Name) -> DeliveryState? { states[group] }
+
+    package mutating func replay(_ command: DeliveryCommand) {
+        let (group, epoch) = (command.group, command.epoch)
+        let stored = states[group]?.epoch
+        switch command.action {
+        case .create(let offset): if stored == nil { states[group] = DeliveryState(epoch: epoch, end: offset) }
+        case .reset(let offset): if stored ?? .min < epoch { states[group] = DeliveryState(epoch: epoch, end: offset) }
+        case .delete: if stored ?? .min <= epoch { states[group] = nil }
+        default: if stored == epoch { states[group]?.apply(command.action) }
+        }
+    }
+}

@@ -1,0 +1,61 @@
+import Environment
+import KafkaProtocol
+
+// Inspection and redrive.
+extension Dispatcher {
+    /// The figures, and the unfinished records from an offset on.
+    /// - Parameter log: the offsets that the log has.
+    package func describe(_ state: DeliveryState, log: Range<Int64>, from: Int64, rangesMax: Int, at time: DeliveryTime) -> ShareStateResult {
+        var result = ShareStateResult()
+        guard state.hasStarted else { return result }
+        (result.startOffset, result.lag) = (max(state.startOffset, log.lowerBound), state.lag(in: log))
+        (result.acquired, result.waiting) = (locks.offsetCount, min(retries.offsetCount, result.lag))
+        (result.archiving, result.failed) = (state.archivingCount, state.failed.offsetCount)
+        var next = max(from, result.startOffset)
+        while next < log.upperBound, result.unfinished.count < rangesMax {
+            let (stored, lock) = (state.span(at: next), locks.span(at: next))
+            var end = min(stored.end, lock.end, log.upperBound)
+            defer { next = end }
+            guard let status = stored.value else { continue }
+            var records = UnfinishedRecords()
+            records.deliveryCount = lock.value?.deliveryCount ?? status.deliveryCount
+            if let lock = lock.value {
+                (records.state, records.memberID) = (.acquired, lock.holder.member.text)
+                records.dueTimestamp = time.milliseconds + (lock.deadline - time.instant).milliseconds
+            } else if status.isArchiving {
+                records.state = .archiving
+            } else if let blocker = keys.blocker(of: next) {
+                (records.state, records.blockedBy, end) = (.blocked, blocker, next + 1)
+            } else {
+                let free = ready.span(at: next)
+                end = min(end, free.end, settling.span(at: next).end)
+                if free.value == nil, status.due > time.milliseconds { (records.state, records.dueTimestamp) = (.waiting, status.due) }
+            }
+            (records.firstOffset, records.lastOffset) = (next, end - 1)
+            result.unfinished.append(records)
+        }
+        return result
+    }
+
+    /// Decides which records a redrive makes available again.
+    /// - Parameters:
+    ///   - room: how many more ranges the state may have.
+    ///   - exists: whether the log still has a record.
+    package func planRedrive(
+        of offsets: [Int64], isForced: Bool, room: Int, _ state: DeliveryState, exists: (Int64) -> Bool
+    ) -> (outcomes: [RedriveOutcome], plan: Plan) {
+        var chosen = OffsetSet()
+        let outcomes = offsets.map { offset -> RedriveOutcome in
+            guard offset >= state.floor, exists(offset) else { return .expired }
+            guard state.hasStarted else { return .notFailed }
+            guard state.status(at: offset) == nil, !settling.contains(offset), !chosen.contains(offset) else { return .alreadyUnfinished }
+            guard isForced || state.failed.contains(offset) else { return .notFailed }
+            guard chosen.runCount < room else { return .stateFull }
+            chosen.insert(offset..<offset + 1)
+            return .redriven
+        }
+        var plan = Plan()
+        plan.changes = chosen.runs.map { RecordChange(offsets: $0.range, status: RecordStatus()) }
+        return (outcomes, plan)
+    }
+}

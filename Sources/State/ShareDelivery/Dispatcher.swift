@@ -1,0 +1,349 @@
+package import Environment
+import KafkaProtocol
+import NIOCore
+
+/// Hands the records of one partition to the members of one share group, while this node leads the partition.
+///
+/// Each method gets the committed state. The host proposes the changes that the dispatcher plans, and reports them with
+/// ``committed(_:_:at:)``.
+package struct Dispatcher {
+    struct Lock: Hashable {
+        var holder: LockHolder
+        var deadline: Instant
+        var deliveryCount: Int16
+    }
+
+    /// The effects of valid acknowledgements. None takes place before ``confirm(_:_:at:)``.
+    package struct Plan {
+        package internal(set) var changes: [RecordChange] = []
+        var held: [(offsets: Range<Int64>, lock: Lock, kind: RecordAcknowledgement.Kind)] = []
+    }
+
+    package private(set) var rules: DeliveryRules
+    package private(set) var tally = DeliveryTally()
+    /// Changes that no client waits for. The host removes those that it has proposed.
+    package var unproposed: [RecordChange] = []
+
+    /// Can be acquired now. Without order per key, this includes the offsets that have yet to be produced.
+    private(set) var ready = OffsetSet()
+    private(set) var locks = RangeMap<Lock>()
+    /// Have a change that is not committed yet.
+    private(set) var settling = OffsetSet()
+    private(set) var retries = RetryQueue()
+    /// With order per key: unfinished records whose keys have not been read.
+    private(set) var unkeyed = OffsetSet()
+    private(set) var keys = KeyOrder()
+    /// No lock needs to be expired before this.
+    private var nextExpiry: Instant?
+    private var random: SeededRandom
+
+    /// Expiry visits all locks, so it runs no more often than this.
+    private static let expiryInterval: Duration = .milliseconds(20)
+    /// Limits the work of one call when many retries are due at once.
+    private static let retriesPerCall = 10000
+
+    package init(_ state: DeliveryState, rules: DeliveryRules, random: SeededRandom, at time: DeliveryTime) {
+        (self.rules, self.random) = (rules, random)
+        rebuild(state, at: time)
+    }
+
+    /// When ``advance(logStart:at:)`` next has work.
+    package var nextDeadline: Instant? { Instant.earliest(locks.isEmpty ? nil : nextExpiry, retries.nextDue) }
+    package var hasFreeLocks: Bool { locks.offsetCount < rules.locksMax }
+    /// Whether every known record waits for a retry, a dead letter or its key.
+    package var isIdle: Bool { ready.isEmpty && locks.isEmpty && settling.isEmpty }
+    package var readyCount: Int64 { ready.offsetCount }
+    package var keyedCount: Int { keys.count }
+    package var firstUnkeyed: Int64? { unkeyed.first?.range.lowerBound }
+
+    package var byteCount: Int {
+        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + unkeyed.byteCount + keys.byteCount
+    }
+
+    package func firstReady(from offset: Int64 = 0) -> Int64? { ready.first(from: offset)?.range.lowerBound }
+
+    package mutating func configure(_ new: DeliveryRules, _ state: DeliveryState, at time: DeliveryTime) {
+        let old = rules
+        rules = new
+        if (old.ordersByKey, old.backoff, old.backoffMax) != (new.ordersByKey, new.backoff, new.backoffMax) { rebuild(state, at: time) }
+    }
+
+    // MARK: - Which records are ready
+
+    private mutating func rebuild(_ state: DeliveryState, at time: DeliveryTime) {
+        (ready, retries, unkeyed, keys) = (OffsetSet(), RetryQueue(), OffsetSet(), KeyOrder())
+        guard state.hasStarted else { return }
+        let isNew = locks.isEmpty && settling.isEmpty
+        for run in state.unfinished.runs {
+            if rules.ordersByKey {
+                unkeyed.insert(run.range)
+            } else if isNew {
+                schedule(run.range, run.value, at: time)
+            } else {
+                offer(run.range, state, at: time)
+            }
+        }
+        if rules.ordersByKey { unkeyed.insert(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
+    }
+
+    /// Schedules those of the records that are neither finished, acquired nor settling. Their keys must not be blocked.
+    private mutating func offer(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
+        var next = offsets.lowerBound
+        while next < offsets.upperBound {
+            let (stored, lock, change) = (state.span(at: next), locks.span(at: next), settling.span(at: next))
+            let end = min(stored.end, lock.end, change.end, offsets.upperBound)
+            if let status = stored.value, lock.value == nil, change.value == nil { schedule(next..<end, status, at: time) }
+            next = end
+        }
+    }
+
+    private mutating func schedule(_ offsets: Range<Int64>, _ status: RecordStatus, at time: DeliveryTime) {
+        guard !status.isArchiving else { return }
+        guard status.due > time.milliseconds else { return ready.insert(offsets) }
+        // The cap applies a lowered setting, and limits the harm of a clock that was wrong.
+        let wait = min(status.due - time.milliseconds, rules.wait(afterDelivery: status.deliveryCount, jitter: 1))
+        retries.add(offsets, due: time.instant + .milliseconds(wait))
+    }
+
+    /// Handles records that have left their lock, or whose change is committed.
+    private mutating func reconsider(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
+        guard rules.ordersByKey else { return offer(offsets, state, at: time) }
+        // A gap that compaction has left can span billions of offsets, of which few have keys.
+        if offsets.length > max(keys.count, 4096), case (nil, let end) = state.span(at: offsets.lowerBound), end >= offsets.upperBound {
+            unkeyed.remove(offsets)
+            for offset in keys.offsets(below: offsets.upperBound) where offsets.contains(offset) { unblock(after: offset, state, at: time) }
+            return
+        }
+        for offset in offsets {
+            if state.status(at: offset) == nil {
+                unkeyed.remove(offset..<offset + 1)
+                unblock(after: offset, state, at: time)
+            } else if !unkeyed.contains(offset), keys.blocker(of: offset) == nil {
+                offer(offset..<offset + 1, state, at: time)
+            }
+        }
+    }
+
+    private mutating func unblock(after offset: Int64, _ state: DeliveryState, at time: DeliveryTime) {
+        if let next = keys.finish(offset) { offer(next..<next + 1, state, at: time) }
+    }
+
+    /// Queues records by their keys. Does nothing unless `offsets` includes ``firstUnkeyed``, so that no record overtakes another.
+    /// - Parameter records: all records in `offsets` that have keys, in order.
+    package mutating func learnKeys(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
+        guard let first = firstUnkeyed, offsets.contains(first) else { return }
+        var rest = records[...]
+        for run in unkeyed.runs(in: offsets) {
+            var freeFrom = run.range.lowerBound
+            while let record = rest.first, record.offset < run.range.upperBound {
+                rest.removeFirst()
+                guard record.offset >= freeFrom, !keys.append(record) else { continue }
+                offer(freeFrom..<record.offset, state, at: time)
+                freeFrom = record.offset + 1
+            }
+            offer(freeFrom..<run.range.upperBound, state, at: time)
+        }
+        unkeyed.remove(offsets)
+    }
+
+    /// Expires locks, makes due retries ready, and forgets deleted records. Call it before acquiring.
+    package mutating func advance(logStart: Int64, at time: DeliveryTime) {
+        if let expiry = nextExpiry, expiry <= time.instant {
+            abandon(backsOff: true, at: time) { $0.deadline <= time.instant }
+            nextExpiry = locks.runs.lazy.map(\.value.deadline).min().map { max($0, time.instant + Self.expiryInterval) }
+        }
+        for _ in 0..<Self.retriesPerCall {
+            guard let due = retries.popDue(at: time.instant) else { break }
+            ready.insert(due)
+        }
+        ready.remove(0..<logStart)
+        unkeyed.remove(0..<logStart)
+    }
+
+    /// Call it for each of this dispatcher's commands, right after its replay.
+    package mutating func committed(_ action: DeliveryCommand.Action, _ state: DeliveryState, at time: DeliveryTime) {
+        switch action {
+        case .start: rebuild(state, at: time)
+        case .change(let changes):
+            for change in changes {
+                settling.remove(change.offsets)
+                if change.status.phase == .failed { tally.failed += change.offsets.length }
+                // Only a redrive resets the count.
+                if rules.ordersByKey, change.status == RecordStatus() { unkeyed.insert(change.offsets) }
+                reconsider(change.offsets, state, at: time)
+            }
+        case .archive(let offsets):
+            tally.failed += Int64(offsets.count)
+            for offset in offsets { reconsider(offset..<offset + 1, state, at: time) }
+        case .trim(let floor):
+            unkeyed.remove(0..<floor)
+            for offset in keys.offsets(below: floor) where state.status(at: offset) == nil && locks[offset] == nil {
+                unblock(after: offset, state, at: time)
+            }
+        case .create, .reset, .delete, .forgetFailures, .beginDeadLetters: break
+        }
+    }
+
+    // MARK: - Acquiring
+
+    /// Locks the ready records below `end` that the windows have.
+    /// - Parameter windows: in the order of their first offsets. They may overlap.
+    package mutating func acquire(
+        from windows: [RecordWindow], below end: Int64, for holder: LockHolder, within allowance: inout FetchAllowance,
+        _ state: DeliveryState, at time: DeliveryTime
+    ) -> Acquisition {
+        var (taken, next) = (Acquisition(), Int64(0))
+        for window in windows {
+            let limit = min(end, window.offsets.upperBound)
+            next = max(next, window.offsets.lowerBound)
+            while !allowance.isUsedUp, hasFreeLocks, let run = ready.first(from: next)?.range, run.lowerBound < limit {
+                let index = firstIndex(below: window.batches.count) { window.batches[$0].offsets.upperBound > run.lowerBound }
+                let batchStart = index < window.batches.count ? window.batches[index].offsets.lowerBound : limit
+                if run.lowerBound < batchStart {
+                    next = min(run.upperBound, batchStart)
+                    ready.remove(run.lowerBound..<next)
+                    settle(RecordChange(offsets: run.lowerBound..<next, status: RecordStatus(phase: .finished)))
+                    continue
+                }
+                let batch = window.batches[index]
+                guard !allowance.hasAcquired || batch.bytes.readableBytes <= allowance.bytes else { return taken }
+                next = min(batch.offsets.upperBound, limit)
+                guard lock(run.lowerBound..<next, for: holder, &allowance, &taken, state, at: time) else { return taken }
+                allowance.bytes -= batch.bytes.readableBytes
+                taken.batches.append(batch.bytes)
+            }
+        }
+        return taken
+    }
+
+    /// Locks the ready records of one batch.
+    /// - Returns: whether it has locked any.
+    private mutating func lock(
+        _ batch: Range<Int64>, for holder: LockHolder, _ allowance: inout FetchAllowance, _ taken: inout Acquisition,
+        _ state: DeliveryState, at time: DeliveryTime
+    ) -> Bool {
+        var next = batch.lowerBound
+        while let run = ready.first(from: next)?.range, run.lowerBound < batch.upperBound {
+            let stored = state.span(at: run.lowerBound)
+            guard let status = stored.value else { violated("a ready record must be unfinished") }
+            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, Int64(rules.locksMax) - locks.offsetCount)
+            if allowance.isStrict { count = min(count, Int64(allowance.records)) }
+            let portion = portion(of: count, status)
+            if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
+            guard count > 0 else { break }
+
+            let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
+            ready.remove(offsets)
+            setLock(offsets, holder, deliveryCount, at: time)
+            if let last = taken.ranges.last, last.offsets.upperBound == offsets.lowerBound, last.deliveryCount == deliveryCount,
+                last.offsets.length < allowance.rangeSize
+            {
+                taken.ranges[taken.ranges.count - 1].offsets = last.offsets.lowerBound..<offsets.upperBound
+            } else {
+                taken.ranges.append((offsets, deliveryCount))
+            }
+            tally.delivered += count
+            (allowance.records, allowance.hasAcquired, next) = (portion == nil ? allowance.records - Int(count) : 0, true, offsets.upperBound)
+            if portion != nil { break }
+        }
+        return next > batch.lowerBound
+    }
+
+    /// How many of these records a fetch gets, with no others, because one of them may crash its worker; nil if they are not suspect.
+    private func portion(of count: Int64, _ status: RecordStatus) -> Int64? {
+        let (deliveries, threshold) = (Int(status.deliveryCount), max(2, (rules.deliveryCountLimit + 1) / 2))
+        guard status.phase == .abandoned, deliveries >= threshold else { return nil }
+        return deliveries + 1 >= rules.deliveryCountLimit ? 1 : max(1, count / 2)
+    }
+
+    private mutating func setLock(_ offsets: Range<Int64>, _ holder: LockHolder, _ deliveryCount: Int16, at time: DeliveryTime) {
+        let deadline = time.instant + rules.lockDuration
+        locks.set(offsets, to: Lock(holder: holder, deadline: deadline, deliveryCount: deliveryCount))
+        nextExpiry = Instant.earliest(nextExpiry, deadline)
+    }
+
+    // MARK: - Ending locks
+
+    /// Validates a member's acknowledgements, which count all or none. As in Kafka, offsets below the start offset are ignored, unless
+    /// they are known to have failed.
+    package mutating func plan(
+        _ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, _ state: DeliveryState, at time: DeliveryTime
+    ) throws(AcknowledgementError) -> Plan {
+        var (plan, covered) = (Plan(), Int64(0))
+        // Records that are released together become due together, so that one read serves their retry.
+        let jitter = Double.random(in: 0...1, using: &random)
+        for acknowledgement in acknowledgements {
+            let (offsets, kind) = (acknowledgement.offsets, acknowledgement.kind)
+            guard kind != .renew || rules.allowsRenewal else { throw .renewalDisabled }
+            var next = offsets.lowerBound
+            guard next >= covered else { throw .notAcquired(offset: next) }
+            while next < offsets.upperBound {
+                let span = locks.span(at: next)
+                let part = next..<min(span.end, offsets.upperBound)
+                next = part.upperBound
+                guard let lock = span.value, lock.holder.member == holder.member else {
+                    let isPast = part.upperBound <= state.startOffset && kind != .renew && state.failed.runs(in: part).isEmpty
+                    if isPast || kind == .undelivered { continue }
+                    throw .notAcquired(offset: part.lowerBound)
+                }
+                plan.held.append((part, lock, kind))
+                let status: RecordStatus? =
+                    switch kind {
+                    case .gap, .accept: RecordStatus(phase: .finished)
+                    case .reject: failure(.rejected, of: lock)
+                    case .release: retry(.available, of: lock, jitter: jitter, at: time)
+                    case .renew, .undelivered: nil
+                    }
+                if let status { plan.changes.append(RecordChange(offsets: part, status: status)) }
+            }
+            covered = offsets.upperBound
+        }
+        return plan
+    }
+
+    /// Call it right after the plan's changes were proposed.
+    package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
+        for change in plan.changes { settling.insert(change.offsets) }
+        for (offsets, lock, kind) in plan.held {
+            locks.remove(offsets)
+            switch kind {
+            case .renew: setLock(offsets, lock.holder, lock.deliveryCount, at: time)
+            case .undelivered: reconsider(offsets, state, at: time)
+            case .accept: tally.accepted += offsets.length
+            case .release: tally.released += offsets.length
+            case .gap, .reject: break
+            }
+        }
+    }
+
+    /// Frees the records of a session that has ended, without a back-off.
+    package mutating func release(session: UInt64, at time: DeliveryTime) {
+        abandon(backsOff: false, at: time) { $0.holder.session == session }
+    }
+
+    private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {
+        let jitter = backsOff ? Double.random(in: 0...1, using: &random) : nil
+        for run in locks.runs.filter({ hasEnded($0.value) }) {
+            locks.remove(run.range)
+            tally.abandoned += run.range.length
+            settle(RecordChange(offsets: run.range, status: retry(.abandoned, of: run.value, jitter: jitter, at: time)))
+        }
+    }
+
+    private mutating func settle(_ change: RecordChange) {
+        settling.insert(change.offsets)
+        unproposed.append(change)
+    }
+
+    /// - Parameter jitter: nil for no back-off.
+    private func retry(_ phase: RecordStatus.Phase, of lock: Lock, jitter: Double?, at time: DeliveryTime) -> RecordStatus {
+        guard lock.deliveryCount < rules.deliveryCountLimit else { return failure(.exhausted, of: lock) }
+        let wait = jitter.map { rules.wait(afterDelivery: lock.deliveryCount, jitter: $0) } ?? 0
+        // The wall clock is rounded down.
+        return RecordStatus(due: wait > 0 ? time.milliseconds + wait + 1 : 0, deliveryCount: lock.deliveryCount, phase: phase)
+    }
+
+    private func failure(_ phase: RecordStatus.Phase, of lock: Lock) -> RecordStatus {
+        RecordStatus(deliveryCount: lock.deliveryCount, phase: rules.writesDeadLetters ? phase : .failed)
+    }
+}

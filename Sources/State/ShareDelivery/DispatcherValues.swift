@@ -1,0 +1,121 @@
+package import Environment
+package import KafkaProtocol
+package import NIOCore
+
+/// The group settings that a ``Dispatcher`` applies.
+package struct DeliveryRules: Equatable, Sendable {
+    package var lockDuration: Duration = .seconds(30)
+    package var deliveryCountLimit = 5
+    package var locksMax = Int.max
+    package var allowsRenewal = true
+    package var backoff = Duration.zero
+    package var backoffMax: Duration = .seconds(900)
+    package var ordersByKey = false
+    package var writesDeadLetters = false
+
+    package init() {}
+
+    /// The wait after a delivery, in milliseconds.
+    /// - Parameter jitter: from 0 to 1. It only lengthens the wait, by up to a fifth.
+    func wait(afterDelivery count: Int16, jitter: Double) -> Int64 {
+        let plain = min(backoff.milliseconds << Int64(min(max(count - 1, 0), 30)), max(backoff, backoffMax).milliseconds)
+        return plain + Int64(Double(plain) * jitter / 5)
+    }
+}
+
+/// The time on both of a node's clocks. Due times are stored by the wall clock, and awaited by the monotonic one.
+package struct DeliveryTime: Sendable {
+    package var instant: Instant
+    var milliseconds: Int64
+
+    package init(_ instant: Instant, _ wall: WallTime) { (self.instant, milliseconds) = (instant, wall.milliseconds) }
+}
+
+/// A member, and the number of the share session through which it acquires records.
+package struct LockHolder: Hashable, Sendable {
+    package var member: Name
+    package var session: UInt64
+
+    package init(member: Name, session: UInt64) { (self.member, self.session) = (member, session) }
+}
+
+/// A part of the log in memory.
+package struct RecordWindow: Sendable {
+    package var offsets: Range<Int64>
+    /// In order. Offsets that no batch has are not delivered: markers, aborted records, and batches that compaction has removed.
+    package var batches: [(offsets: Range<Int64>, bytes: ByteBuffer)] = []
+
+    package init(offsets: Range<Int64>) { self.offsets = offsets }
+}
+
+/// What a fetch may still acquire, in all its partitions together.
+package struct FetchAllowance: Sendable {
+    package var records: Int
+    package var bytes: Int
+    /// `record_limit` (KIP-1206). Otherwise `records` is rounded up to the end of a batch.
+    package var isStrict: Bool
+    /// The size from which an acquired range is not extended by a further batch.
+    package var rangeSize: Int
+    /// The first batch is sent even if it exceeds `bytes`.
+    package var hasAcquired = false
+
+    package init(records: Int, bytes: Int, isStrict: Bool = false, rangeSize: Int = .max) {
+        (self.records, self.bytes, self.isStrict, self.rangeSize) = (records, bytes, isStrict, rangeSize)
+    }
+
+    package var isUsedUp: Bool { records <= 0 || hasAcquired && bytes <= 0 }
+}
+
+/// The records that one fetch has acquired in one partition.
+package struct Acquisition: Sendable {
+    package var ranges: [(offsets: Range<Int64>, deliveryCount: Int16)] = []
+    package var batches: [ByteBuffer] = []
+
+    package init() {}
+
+    package var recordCount: Int { ranges.reduce(0) { $0 + $1.offsets.count } }
+    package var byteCount: Int { batches.reduce(0) { $0 + $1.readableBytes } }
+
+    /// Keeps only the first records.
+    /// - Returns: the offsets of the others.
+    package mutating func keep(_ count: Int) -> [Range<Int64>] {
+        var (left, dropped) = (count, [Range<Int64>]())
+        ranges = ranges.compactMap { offsets, deliveryCount in
+            let kept = offsets.prefix(left)
+            left -= kept.count
+            if kept != offsets { dropped.append(offsets.dropFirst(kept.count)) }
+            return kept.isEmpty ? nil : (kept, deliveryCount)
+        }
+        return dropped
+    }
+}
+
+package struct RecordAcknowledgement: Equatable, Sendable {
+    /// The raw values are those of the protocol.
+    package enum Kind: Int8, Sendable {
+        case gap, accept, release, reject, renew
+        /// The records never reached the member, so the delivery does not count. Only nodes send this.
+        case undelivered = 100
+    }
+
+    package var offsets: Range<Int64>
+    package var kind: Kind
+
+    package init(_ offsets: Range<Int64>, _ kind: Kind) { (self.offsets, self.kind) = (offsets, kind) }
+}
+
+package enum AcknowledgementError: Error, Equatable, Sendable {
+    case notAcquired(offset: Int64)
+    case renewalDisabled
+}
+
+/// Counts records by what has happened to them.
+package struct DeliveryTally: Equatable, Sendable {
+    package var delivered: Int64 = 0
+    package var accepted: Int64 = 0
+    package var released: Int64 = 0
+    package var abandoned: Int64 = 0
+    package var failed: Int64 = 0
+
+    package init() {}
+}

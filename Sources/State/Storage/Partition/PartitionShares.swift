@@ -1,0 +1,76 @@
+import Environment
+import NIOCore
+package import Raft
+import Replication
+package import ShareDelivery
+
+/// A partition's delivery state for share groups, and the way to change it. Valid only while this replica leads.
+package struct PartitionShares {
+    let partition: PartitionState
+    unowned let engine: EmbeddedEngine
+    package let leaderEpoch: Int32
+
+    /// The committed state.
+    package var table: DeliveryTable { partition.image.shares }
+    package var topic: String { partition.settings.topicName }
+    package var index: Int32 { Int32(partition.settings.place.partition) }
+    package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
+    package var mayHaveGaps: Bool { partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart }
+    package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
+
+    /// - Parameter maySearch: if false, the lookup never blocks, and may give an approximate time.
+    package func time(at offset: Int64, maySearch: Bool) -> RecordTimeLookup {
+        engine.times(of: [PartitionOffset(group: partition.group, offset: offset)], searchesMax: maySearch ? 1 : 0)[0]
+    }
+
+    /// - Parameter done: called right after the command's replay, or with false when the leadership ends first.
+    package func propose(_ command: DeliveryCommand, done: @escaping (Bool) -> Void) throws(StorageError) {
+        guard partition.replica.featureLevel >= FeatureLevel.shareGroups else { throw .overloaded }
+        let entry = ShareCommand(command)
+        // Workers may go on while the disk is nearly full, but must leave the space that deleting data needs.
+        do throws(ProposalRefused) {
+            try partition.replica.canPropose(bytes: entry.frame.payload.readableBytes, onFullDisk: true)
+        } catch {
+            // Batches that fill the memory must not starve acknowledgements. The proposal reports any other obstacle.
+            if case .diskFull = error { throw .diskFull }
+        }
+        try partition.propose(entry) { if case .success = $0 { done(true) } else { done(false) } }
+    }
+
+    /// The last proposed entry, as a point in time for ``confirmLeadership(since:_:)``.
+    package var lastEntry: LogIndex { partition.replica.last }
+
+    /// Finds out whether this replica still led after `entry` was its last. If a later entry is committed, that takes no round trip.
+    package func confirmLeadership(since entry: LogIndex, _ done: @escaping (Bool) -> Void) {
+        if partition.replica.applied > entry { done(true) } else { partition.replica.confirmLeadership(done) }
+    }
+}
+
+/// The log entry that carries a `DeliveryCommand`. Since `FeatureLevel.shareGroups`.
+struct ShareCommand: PartitionCommand {
+    struct WriteKey { fileprivate init() {} }
+
+    private let command: DeliveryCommand
+    private let payload: ByteBuffer
+
+    private static let kind: UInt8 = 32
+
+    init(_ command: DeliveryCommand) { (self.command, payload) = (command, command.encoded) }
+
+    init?(_ frame: CommandFrame) {
+        guard frame.kind == Self.kind, let command = DeliveryCommand(decoding: frame.payload) else { return nil }
+        (self.command, payload) = (command, frame.payload)
+    }
+
+    var frame: CommandFrame { CommandFrame(kind: Self.kind, payload: payload) }
+
+    func replay(in partition: PartitionState) {
+        partition[shares: WriteKey()].replay(command)
+        partition.requireFeatureLevel(FeatureLevel.shareGroups)
+    }
+}
+
+/// Passes on the role changes of a core's partitions that have share groups.
+final class ShareRoleObserver {
+    var roleChanged: (RaftGroupID) -> Void = { _ in }
+}
