@@ -19,19 +19,20 @@ extension ConsumerGroups {
             switch group.membership {
             case .classic(let logged): add(classic.reporter.listEntry(of: name, logged))
             case .consumer(let logged): add(consumer.reporter.listEntry(of: name, logged))
+            case .share(let logged): add(share.reporter.listEntry(of: name, logged))
             }
         }
         for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
         decision.respond(reply, groups)
     }
 
-    /// One group of DescribeGroups. An unknown group or a consumer group is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
+    /// One group of DescribeGroups. A group that is unknown or not classic is `Dead`, and from v6 on also GROUP_ID_NOT_FOUND.
     package func describe(
         _ group: String, version: Int16, reply: @escaping Reply<DescribeGroupsResponse.DescribedGroup>, _ decision: inout GroupDecision
     ) {
         switch state.membership(of: group) {
         case .classic, nil: decision.respond(reply, classic.reporter.describe(group, version: version))
-        case .consumer: decision.respond(reply, .dead(group, version: version, "is not a classic group"))
+        case .consumer, .share: decision.respond(reply, .dead(group, version: version, "is not a classic group"))
         }
     }
 
@@ -46,13 +47,14 @@ extension ConsumerGroups {
         case .consumer(let logged):
             let description = consumer.reporter.describeExplained(group, logged, at: decision)
             decision.respond(reply, description)
+        case .share: describe(group, version: version, reply: reply, &decision)
         }
     }
 
     /// The topics that the explanation of a consumer group reveals through its members; none for a classic group.
     package func assignedTopics(of group: String) -> [String] {
         switch state.membership(of: group) {
-        case .classic, nil: []
+        case .classic, .share, nil: []
         case .consumer(let logged): consumer.reporter.assignedTopics(of: logged)
         }
     }
@@ -63,7 +65,7 @@ extension ConsumerGroups {
     ) {
         switch state.membership(of: group) {
         case .consumer(let logged): decision.respond(reply, consumer.reporter.describe(group, logged))
-        case .classic, nil:
+        case .classic, .share, nil:
             let problem = state.membership(of: group) == nil ? "not found" : "is not a consumer group"
             let message = "Group \(group.prefix(bytesMax: 1024)) \(problem)."
             decision.respond(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
@@ -83,6 +85,7 @@ extension ConsumerGroups {
             classic.table.forgetPendingMembers(of: live)
             isKnown = true
         case .consumer: guard consumer.table.live[group] == nil else { return decision.respond(reply, .nonEmptyGroup) }
+        case .share: return share.keeper.deleteGroup(group, reply: reply, &decision)
         }
         if isLogged {
             offsets.history.noteDeletion(of: group, by: client, &decision)
@@ -96,12 +99,14 @@ extension ConsumerGroups {
         switch state.membership(of: group) {
         case .classic, nil: classic.reporter.inspect(group, at: now)
         case .consumer(let logged): consumer.reporter.inspect(group, logged, at: now)
+        case .share: share.reporter.inspect(group, at: now)
         }
     }
 
     /// The shard's figures for metrics.
     /// - Parameter committed: the shard's committed image. Metrics do not show uncommitted offsets.
     package func report(_ committed: GroupsImage) -> GroupsReport {
-        GroupsReport(image: committed, living: classic.reporter.livingGroups + consumer.reporter.livingGroups, tallies: state.tallies)
+        let living = classic.reporter.livingGroups + consumer.reporter.livingGroups + share.reporter.livingGroups
+        return GroupsReport(image: committed, living: living, tallies: state.tallies)
     }
 }

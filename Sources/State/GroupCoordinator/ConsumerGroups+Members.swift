@@ -72,6 +72,9 @@ extension ConsumerGroups {
     package func disconnected(
         _ connection: ConnectionID, member: String, of name: String, closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
     ) {
+        if let group = share.table.live[name] {
+            return share.table.disconnected(connection, member: member, in: group, closedAt: closedAt, isGone: isGone)
+        }
         guard let group = consumer.table.live[name] else {
             return classic.liveness.disconnected(connection, member: member, of: name, closedAt: closedAt, isGone: isGone, &decision)
         }

@@ -10,6 +10,8 @@ package enum GroupEffect: Equatable, Sendable {
     case findDeletedTopics(Set<String>, at: WallTime)
     /// Runs the job on a worker thread. Report its result to ``TargetPlanner/finished(_:at:)``.
     case assign(AssignmentJob)
+    /// Calls the leaders of the partitions. Report their responses to ``ShareStateKeeper/finished(_:_:at:)``.
+    case changeShareState(ShareStateJob)
 }
 
 /// The coordinator of one shard's consumer groups, while this node leads the shard. Confined to the core that owns the shard.
@@ -20,6 +22,7 @@ package final class ConsumerGroups: CoordinatorLogic {
     package let offsets: OffsetManager
     package let classic: ClassicProtocol
     package let consumer: ServerAssignedGroups
+    package let share: ShareGroups
     let state: GroupShardState
 
     package var image: GroupsImage { state.image }
@@ -50,6 +53,7 @@ package final class ConsumerGroups: CoordinatorLogic {
         self.state = state
         self.classic = classic
         consumer = ServerAssignedGroups(table: consumers, classic: classic, memberships: memberships)
+        share = ShareGroups(table: ShareGroupTable(state: state, load: load, memberships: memberships))
         offsets = OffsetManager(state: state, memberships: memberships, exports: exportsOffsets)
     }
 
@@ -57,23 +61,27 @@ package final class ConsumerGroups: CoordinatorLogic {
         state.load(image)
         classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
         consumer.lead(at: now, afterSilence: cluster.hasSilentPeer)
+        share.lead(at: now, afterSilence: cluster.hasSilentPeer)
         offsets.lead(at: now)
     }
 
     package func resign(_ error: CoordinatorError) {
         classic.table.failParked(error)
         consumer.table.failHeld(error)
+        share.table.resign(error)
         offsets.resign(error)
         state.unload()
     }
 
     package var nextDeadline: Instant? {
-        Instant.earliest(Instant.earliest(classic.table.deadlines.next, consumer.table.timers.next), offsets.nextDeadline)
+        let members = Instant.earliest(classic.table.deadlines.next, Instant.earliest(consumer.table.timers.next, share.table.timers.next))
+        return Instant.earliest(members, offsets.nextDeadline)
     }
 
     package func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         classic.liveness.timePassed(&decision)
         consumer.timePassed(&decision)
+        share.timePassed(&decision)
         offsets.timePassed(topics: topics, &decision)
     }
 }

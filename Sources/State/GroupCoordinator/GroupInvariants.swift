@@ -9,17 +9,26 @@ package enum GroupInvariants {
         let current = membership?.generation ?? 0
         switch record.change {
         case .generation(let generation):
-            audit.check(membership?.consumer == nil, "only a classic group may form a generation")
+            audit.check(membership?.consumer == nil && membership?.share == nil, "only a classic group may form a generation")
             audit.check(generation.number > current || current == .max, "a group's generation must increase until it wraps")
         case .assignment(let generation, _, _): audit.check(generation == current, "an assignment must be for the current generation")
-        case .consumer(.epoch(let epoch)): audit.check(epoch == Rebalancer.next(current), "a group epoch must increase by one")
+        case .consumer(.epoch(let epoch)), .share(.epoch(let epoch)): audit.check(epoch == Rebalancer.next(current), "a group epoch must increase by one")
         case .consumer(.progress(let id, let progress, _)):
             let member = membership?.consumer?.members[id]
             audit.check(member != nil, "only a member of a consumer group may hold its partitions")
             audit.check(
                 progress.epoch == member?.progress.epoch || progress.epoch == membership?.consumer?.assignmentEpoch,
                 "a member epoch may only move to the epoch of the target assignment")
-        case .deleted: audit.check(membership?.hasMembers != true, "a group with members must not be deleted")
+        case .share(.created): audit.check(membership == nil, "a share group must not replace another group")
+        case .share(.stateEpoch(let epoch, _)): audit.check(epoch > membership?.share?.stateEpoch ?? .max, "a state epoch must increase")
+        case .share(.assignment(let changes)):
+            let isConfirmed = changes.flatMap(\.partitions).allSatisfy {
+                membership?.share?.topics[$0.topic]?.unconfirmed.containsSorted($0.partition) == false
+            }
+            audit.check(isConfirmed, "a share group may assign only partitions that have its delivery state")
+        case .deleted:
+            audit.check(membership?.hasMembers != true, "a group with members must not be deleted")
+            audit.check(membership?.share?.topics.isEmpty != false, "a share group must outlive its delivery state")
         default: break
         }
     }
@@ -28,7 +37,12 @@ package enum GroupInvariants {
     package static func check(_ logic: ConsumerGroups, _ audit: inout InvariantAudit) {
         let (classic, consumer) = (logic.classic.table.live, logic.consumer.table.live)
         for (name, group) in logic.image.groups where group.membership.hasMembers {
-            audit.check((classic[name] == nil) != (consumer[name] == nil), "exactly one protocol must serve a group with members")
+            let share = logic.share.table.live[name]
+            audit.check(
+                share?.members.inOrder.map(\.name) == group.membership.share?.members.inOrder.map(\.name),
+                "the leader must track exactly the logged members of a share group")
+            let serving = [classic[name] != nil, consumer[name] != nil, share != nil]
+            audit.check(serving.count { $0 } == 1, "exactly one protocol must serve a group with members")
             audit.check(group.membership.emptySince == nil, "a group with members must not count as empty for offset expiry")
         }
         for group in classic.unordered { check(group, &audit) }

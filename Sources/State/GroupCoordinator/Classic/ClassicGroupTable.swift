@@ -15,7 +15,7 @@ final class ClassicGroupTable {
     func logged(_ name: String) -> ClassicMembership? {
         switch state.membership(of: name) {
         case .classic(let membership): membership
-        case .consumer, nil: nil
+        case .consumer, .share, nil: nil
         }
     }
 
@@ -47,7 +47,7 @@ final class ClassicGroupTable {
     /// The error for a member's request to a group that is not in this table.
     func refusal(forAbsent name: String) -> ErrorCode {
         switch state.membership(of: name) {
-        case .classic, .consumer, nil: .unknownMemberId
+        case .classic, .consumer, .share, nil: .unknownMemberId
         }
     }
 
@@ -76,7 +76,7 @@ final class ClassicGroupTable {
             switch group.membership {
             case .classic(let logged):
                 if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
-            case .consumer: break
+            case .consumer, .share: break
             }
         }
     }

@@ -8,6 +8,7 @@ package protocol GroupCatalog: Sendable {
     var settings: ConsumerGroupSettings { get }
     /// The group's own settings, or else the broker's.
     func timing(of group: String) -> ConsumerTiming
+    func shareSettings(of group: String) -> ShareMemberSettings
 
     var topicCount: Int { get }
     var partitionCount: Int { get }

@@ -16,6 +16,10 @@ extension GroupsImage {
             featureLevel = max(featureLevel, FeatureLevel.consumerProtocol)
             if case .begun = change, groups[record.group] == nil { groups[record.group] = GroupImage() }
             groups[record.group]?.membership.replay(change)
+        case .share(let change):
+            featureLevel = max(featureLevel, .shareGroups)
+            if change == .created, groups[record.group] == nil { groups[record.group] = GroupImage(membership: .share(ShareMembership())) }
+            groups[record.group]?.membership.replayShare(change)
         case .offsets(let changes, let time):
             groups[record.group, default: GroupImage(createdAt: time)].offsets.set(changes)
             transactional.remove(changes.map(\.partition), of: record.group)

@@ -16,12 +16,14 @@ extension GroupRecord {
         case latestPendingOffsets = 10
         case consumer = 11
         case offsetOrigin = 12
+        case share = 13
         case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
     /// Version 3 added their write order, groups of the consumer protocol, and the offset history. Version 4 added topic ids.
-    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs)
+    /// Version 5 added share groups.
+    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups)
 
     package func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
@@ -50,6 +52,9 @@ extension GroupRecord {
         case .consumer(let change):
             packed.begin(.consumer, group)
             packed.consumerChange(change)
+        case .share(let change):
+            packed.begin(.share, group)
+            change.write(to: &packed)
         case .offsets(let changes, let time):
             packed.begin(.offsets, group)
             packed.offsets(changes, at: time)
@@ -114,6 +119,7 @@ extension GroupRecord {
             let old = try packed.text()
             change = .memberReplaced(old: old, with: try packed.member())
         case .consumer: change = .consumer(try packed.consumerChange())
+        case .share: change = .share(try ShareChange(from: &packed))
         case .offsets:
             let (changes, time) = try packed.offsets()
             change = .offsets(changes, at: time)

@@ -23,6 +23,8 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case memberReplaced(old: String, with: MemberImage)
         /// A change to the members of a consumer group (KIP-848). The four cases above are those of a classic group.
         case consumer(ConsumerChange)
+        /// A change to a share group (KIP-932).
+        case share(ShareChange)
         /// Commits offsets. Creates the group if it is new, as empty since `at`.
         case offsets([OffsetChange], at: WallTime)
         /// Offsets were deleted by an admin, expired, or their topic was deleted.

@@ -42,6 +42,7 @@ extension GroupsImage {
 
 /// A classic group begins with its generation and its phase. A consumer group has 0 and this byte there.
 private let consumerGroupMark: UInt8 = 0x80
+private let shareGroupMark: UInt8 = 0x81
 
 extension PackedWriter {
     fileprivate mutating func group(_ group: GroupImage) {
@@ -52,6 +53,10 @@ extension PackedWriter {
             byte(consumerGroupMark)
             consumerGroup(membership)
             offsets(group.offsets)
+        case .share(let membership):
+            signed(0)
+            byte(shareGroupMark)
+            membership.write(to: &self)
         }
     }
 
@@ -168,6 +173,9 @@ extension PackedReader {
         let number = try byte()
         if number == consumerGroupMark, group.generation == 0, version >= 3 {
             return GroupImage(membership: .consumer(try consumerGroup()), offsets: try offsetTable())
+        }
+        if number == shareGroupMark, group.generation == 0, version >= 5 {
+            return GroupImage(membership: .share(try ShareMembership(from: &self)))
         }
         guard let phase = GroupPhase(rawValue: number) else {
             throw EntryCodingError(description: "group state \(number), which this version of Martlet does not know")

@@ -104,7 +104,7 @@ extension PackedWriter {
         if let fact = target.fact { self.fact(fact) }
     }
 
-    private mutating func subscription(_ subscription: TopicSubscription) {
+    mutating func subscription(_ subscription: TopicSubscription) {
         count(subscription.names.count)
         for name in subscription.names { text(name.text) }
         optionalText(subscription.pattern?.expression.text)
@@ -137,7 +137,7 @@ extension PackedWriter {
     }
 
     /// A topic id is written once for each run of its partitions.
-    private mutating func topicPartitions(_ partitions: [GroupTopicPartition]) {
+    mutating func topicPartitions(_ partitions: [GroupTopicPartition]) {
         count(partitions.count)
         var topic: KafkaUUID?
         for element in partitions {
@@ -228,7 +228,7 @@ extension PackedReader {
         return target
     }
 
-    private mutating func subscription() throws(EntryCodingError) -> TopicSubscription {
+    mutating func subscription() throws(EntryCodingError) -> TopicSubscription {
         var names: [Name] = []
         for _ in 0..<(try count()) {
             let name = Name(try commonText())
@@ -260,7 +260,7 @@ extension PackedReader {
         return holdings
     }
 
-    private mutating func topicPartitions() throws(EntryCodingError) -> [GroupTopicPartition] {
+    mutating func topicPartitions() throws(EntryCodingError) -> [GroupTopicPartition] {
         let count = try count(elementBytes: 2)
         var partitions: [GroupTopicPartition] = []
         partitions.reserveCapacity(count)

@@ -3,22 +3,26 @@ import KafkaMessages
 
 /// The replicated membership of a group, with one case for each group protocol.
 ///
-/// Code that is not specific to one protocol switches over it without a `default`. A new case, such as share groups, then fails to compile
+/// Code that is not specific to one protocol switches over it without a `default`. A new case, such as streams groups, fails to compile
 /// at every place that has to handle it.
 package enum GroupMembership: Equatable, Sendable {
     /// JoinGroup, SyncGroup and Heartbeat. Also a group that has only ever had offsets.
     case classic(ClassicMembership)
     /// ConsumerGroupHeartbeat (KIP-848). Indirect, so that it does not enlarge the classic groups.
     indirect case consumer(ConsumerMembership)
+    /// ShareGroupHeartbeat (KIP-932). Such a group has no committed offsets, and never changes its type.
+    indirect case share(ShareMembership)
 
     /// Nil for a group of another protocol.
     package var consumer: ConsumerMembership? { if case .consumer(let consumer) = self { consumer } else { nil } }
+    package var share: ShareMembership? { if case .share(let share) = self { share } else { nil } }
 
     /// The number of the last generation, or the group epoch; 0 before the first.
     package var generation: Int32 {
         switch self {
         case .classic(let classic): classic.generation
         case .consumer(let consumer): consumer.epoch
+        case .share(let share): share.epoch
         }
     }
 
@@ -26,14 +30,16 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): !classic.members.isEmpty
         case .consumer(let consumer): !consumer.members.isEmpty
+        case .share(let share): !share.members.isEmpty
         }
     }
 
-    /// When the last member left, or when a commit created the group; nil while it has members.
+    /// When the last member left, or when a commit created the group; nil while it has members, and for a share group.
     package var emptySince: WallTime? {
         switch self {
         case .classic(let classic): classic.emptySince
         case .consumer(let consumer): consumer.emptySince
+        case .share: nil
         }
     }
 
@@ -42,6 +48,7 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): hasMembers ? classic.history : []
         case .consumer(let consumer): hasMembers ? consumer.history : []
+        case .share: []
         }
     }
 
@@ -50,6 +57,7 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): classic.subscription
         case .consumer(let consumer): consumer.subscription
+        case .share: .opaque
         }
     }
 
@@ -70,6 +78,8 @@ package enum GroupMembership: Equatable, Sendable {
                     if let name = consumer.topics[item.topic]?.name { assigned[name, default: []].append(item.partition) }
                 }
             }
+        // The lag of a share group does not follow from committed offsets.
+        case .share: break
         }
         return assigned
     }
@@ -82,8 +92,16 @@ package enum GroupMembership: Equatable, Sendable {
             self = .classic(ClassicMembership())
             update(&classic)
             self = .classic(classic)
-        case .consumer: break
+        case .consumer, .share: break
         }
+    }
+
+    mutating func replayShare(_ change: ShareChange) {
+        guard var share else { return }
+        // Drop the enum's reference first, or the update would copy the member table.
+        self = .classic(ClassicMembership())
+        share.replay(change)
+        self = .share(share)
     }
 
     /// Replays a record of the consumer protocol.

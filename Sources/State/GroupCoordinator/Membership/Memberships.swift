@@ -22,6 +22,8 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.isEmpty(group)
         case .consumer: consumer.live[group] == nil
+        // It keeps its name until it is deleted.
+        case .share: false
         }
     }
 
@@ -34,6 +36,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateCommit(to: group, by: committer, version: version, at: now)
         case .consumer: consumer.validateCommit(to: group, by: committer, version: version, of: partitions)
+        case .share: .groupIdNotFound
         }
     }
 
@@ -44,6 +47,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateTransactionalCommit(to: group, by: committer, at: now)
         case .consumer: committer.isAnonymous ? nil : consumer.validateCommit(to: group, by: committer, version: nil, of: partitions)
+        case .share: .groupIdNotFound
         }
     }
 
@@ -52,7 +56,7 @@ struct Memberships {
     func validateFetch(from group: String, member: String?, epoch: Int32) -> ErrorCode? {
         switch state.membership(of: group) {
         // As in Kafka, a classic group ignores the member id and the epoch.
-        case .classic, nil: nil
+        case .classic, .share, nil: nil
         case .consumer: consumer.validateFetch(from: group, member: member, epoch: epoch)
         }
     }
@@ -63,7 +67,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic: classic.validateOffsetDeletion(in: group)
         case .consumer: nil
-        case nil: .groupIdNotFound
+        case .share, nil: .groupIdNotFound
         }
     }
 
@@ -72,6 +76,7 @@ struct Memberships {
         switch membership {
         case .classic(let logged): classic.offsetExpiry(of: group, logged)
         case .consumer(let logged): logged.emptySince.map { .sinceEmpty($0) } ?? .sinceCommit
+        case .share: .suspended
         }
     }
 }

@@ -80,6 +80,7 @@ extension GroupMembership {
         switch self {
         case .classic(let classic): classic.history.reduce(1 + (classic.protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes }
         case .consumer(let consumer): consumer.history.reduce(1) { $0 + $1.detailBytes }
+        case .share: 1
         }
     }
 
@@ -87,6 +88,7 @@ extension GroupMembership {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.footprint }
         case .consumer(let consumer): consumer.index.footprint + consumer.topics.count * AssignedTopic.bytes
+        case .share(let share): share.footprint
         }
     }
 
@@ -94,7 +96,7 @@ extension GroupMembership {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.assignment.count }
         // Counted with the members.
-        case .consumer: 0
+        case .consumer, .share: 0
         }
     }
 }

@@ -59,7 +59,7 @@ final class GroupMemory {
     /// Counts what a record has changed. The operations count commits, because they know whether the size has changed.
     func replayed(_ change: GroupRecord.Change, of group: String, in image: GroupsImage) {
         switch change {
-        case .generation, .memberReplaced: countMembers(of: group, in: image)
+        case .generation, .memberReplaced, .share: countMembers(of: group, in: image)
         case .consumer(.begun), .consumer(.ended), .consumer(.target), .consumer(.settled): countMembers(of: group, in: image)
         case .consumer:
             let bytes = image.groups[group]?.membership.membersFootprint ?? 0

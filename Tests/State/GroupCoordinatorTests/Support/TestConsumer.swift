@@ -11,6 +11,7 @@ struct TestCatalog: GroupCatalog {
     var settings = ConsumerGroupSettings(assignors: ["range", "uniform"], membersMax: .max, allowsUpgrade: true, allowsDowngrade: true)
     var timing = ConsumerTiming(sessionTimeout: .seconds(45), heartbeatInterval: .seconds(5), assignmentInterval: .zero)
     var topics: [String: AssignedTopic] = [:]
+    var partitionMembersMin = 2
     var racks: [String] = []
     var placements: [String: [UInt64]] = [:]
     /// By principal.
@@ -24,6 +25,10 @@ struct TestCatalog: GroupCatalog {
     func topic(named name: String) -> AssignedTopic? { topics[name] }
     func name(ofTopic id: KafkaUUID) -> String? { topics.values.first { $0.id == id }?.name }
     func replicaRacks(ofTopic name: String) -> [UInt64] { placements[name] ?? [] }
+
+    func shareSettings(of group: String) -> ShareMemberSettings {
+        ShareMemberSettings(timing: timing, membersMax: settings.membersMax, partitionMembersMin: partitionMembersMin)
+    }
 
     func describable(_ topics: [String], by principal: String, at address: String) -> [String] {
         topics.filter { hidden[principal]?.contains($0) != true }

@@ -22,6 +22,7 @@ final class TestCoordinator {
     var featureLevel = FeatureLevel.first
     /// The jobs that the logic has asked for and that have not run yet.
     private(set) var jobs: [AssignmentJob] = []
+    var shareJobs: [ShareStateJob] = []
     let metadata = TestMetadata()
     private let limits: GroupLimits
     private let bytesMax: Int
@@ -69,6 +70,7 @@ final class TestCoordinator {
         if comparesImages { #expect(committed == logic.image, "the pending image is what the log says") }
         if comparesImages, !decision.records.isEmpty { expectCountedMembers() }
         for case .assign(let job) in decision.immediateEffects { jobs.append(job) }
+        for case .changeShareState(let job) in decision.effects { shareJobs.append(job) }
         for answer in decision.answers { answer() }
     }
 
@@ -130,7 +132,7 @@ extension GroupImage {
         get {
             switch membership {
             case .classic(let classic): classic
-            case .consumer: ClassicMembership()
+            case .consumer, .share: ClassicMembership()
             }
         }
         set { membership = .classic(newValue) }
