@@ -74,6 +74,7 @@ import Testing
         Row(api: .heartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .consumerGroupHeartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .consumerGroupDescribe, met: coordinating, known: ofCoordinators),
+        Row(api: .shareGroupHeartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .offsetCommit, met: coordinating, known: ofCoordinators),
         Row(api: .offsetFetch, met: coordinating, known: [.notCoordinator, .coordinatorLoadInProgress]),
         Row(api: .listGroups, met: coordinating, known: [.coordinatorNotAvailable, .coordinatorLoadInProgress]),
@@ -84,8 +85,7 @@ import Testing
 
     /// What producers and consumers ask by themselves and have such lists for, served or not yet. What administrators ask has none: a code
     /// that is retriable is tried again, any other told.
-    static let ofClients: [ApiKey] =
-        rows.map(\.api) + [.shareGroupHeartbeat]
+    static let ofClients: [ApiKey] = rows.map(\.api)
 
     @Test(arguments: rows) func noClientGetsACodeThatItDoesNotExpect(row: Row) {
         for met in row.met {
@@ -121,6 +121,7 @@ import Testing
             [StorageError.notLeader(leader: nil), .outcomeUnknown, .overloaded, .noMajority, .diskFull].map { .storage($0) }
         ),
         ([.leaveGroup, .describeTransactions, .listTransactions], coordinating),
+        ([.shareGroupDescribe, .describeShareGroupOffsets, .alterShareGroupOffsets, .deleteShareGroupOffsets], coordinating),
     ]
     /// Answered from what the node knows, whatever the rest of the cluster does.
     static let fromMemory: Set<ApiKey> = [

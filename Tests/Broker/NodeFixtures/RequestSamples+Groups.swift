@@ -45,6 +45,39 @@ extension RequestSamples {
         ConsumerGroupDescribeRequest.with { $0.groupIds = (0..<count).map(name) }
     }
 
+    @Sendable static func shareGroupHeartbeat(_ count: Int) -> any RequestMessage {
+        ShareGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.subscribedTopicNames) = ("workers-\(count)", "member", (0..<count).map(name)) }
+    }
+
+    @Sendable static func shareGroupDescribe(_ count: Int) -> any RequestMessage {
+        ShareGroupDescribeRequest.with { $0.groupIds = (0..<count).map(name) }
+    }
+
+    @Sendable static func describeShareOffsets(_ count: Int) -> any RequestMessage {
+        var group = DescribeShareGroupOffsetsRequest.Group.with { $0.groupId = "unused-queue" }
+        group.topics = (0..<count).map { number in .with { ($0.topic, $0.partitions) = (name(number), [Int32(number % 5)]) } }
+        return DescribeShareGroupOffsetsRequest.with { $0.groups = [group] }
+    }
+
+    @Sendable static func alterShareOffsets(_ count: Int) -> any RequestMessage {
+        AlterShareGroupOffsetsRequest.with {
+            $0.groupId = "queue"
+            $0.topics = (0..<count).map { number in
+                .with {
+                    $0.topic = name(number)
+                    $0.partitions = [.with { $0.partitionIndex = Int32(number % 5) }]
+                }
+            }
+        }
+    }
+
+    @Sendable static func deleteShareOffsets(_ count: Int) -> any RequestMessage {
+        DeleteShareGroupOffsetsRequest.with {
+            $0.groupId = "queue"
+            $0.topics = (0..<count).map { number in .with { $0.topic = name(number) } }
+        }
+    }
+
     @Sendable static func offsetCommit(_ count: Int) -> any RequestMessage {
         OffsetCommitRequest.with {
             $0.groupId = "offsets"

@@ -35,6 +35,16 @@ final class MetadataCatalog: GroupCatalog {
 
     func timing(of group: String) -> ConsumerTiming { image.groupConfigs[group].map { Self.timing($0, broker) } ?? usualTiming }
 
+    func shareSettings(of group: String) -> ShareMemberSettings {
+        let own = image.groupConfigs[group]
+        let timing = ConsumerTiming(
+            sessionTimeout: ShareMemberConfigs.sessionTimeout.value(in: own, broker),
+            heartbeatInterval: ShareMemberConfigs.heartbeatInterval.value(in: own, broker),
+            assignmentInterval: ShareMemberConfigs.assignmentInterval.value(in: own, broker))
+        return ShareMemberSettings(
+            timing: timing, membersMax: broker[ShareMemberConfigs.maxSize], partitionMembersMin: ShareMemberConfigs.partitionMembersMin(in: own))
+    }
+
     func topic(named name: String) -> AssignedTopic? {
         image.topics[name].map { AssignedTopic(id: $0.id, name: $0.name, partitionCount: Int32(clamping: $0.partitions.count)) }
     }

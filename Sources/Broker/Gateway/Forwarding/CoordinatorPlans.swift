@@ -15,6 +15,11 @@ struct CoordinatorPlans {
 
     private func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
 
+    /// Nil while a coordinator may be too old to know the APIs of share groups.
+    var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
+
+    func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
+
     private func transaction(_ name: String?) -> Destination? {
         guard let name, let shards = metadata.transactionShards else { return nil }
         return .shard(shards.group(for: name))

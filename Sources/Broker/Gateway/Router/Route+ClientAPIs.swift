@@ -42,6 +42,19 @@ extension Route {
         Route { ListOffsetsHandler(partitions: $0.partitions) },
         Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
 
+        // The members and offsets of share groups
+        Route {
+            AlterShareGroupOffsetsHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
+        },
+        Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
+        Route {
+            DescribeShareGroupOffsetsHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
+        },
+        Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route { ShareGroupHeartbeatHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+
         // Consumer groups
         Route {
             ConsumerGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)

@@ -91,7 +91,7 @@ final class CoordinatorHost: CoreService {
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster,
-            performer: GroupEffectPerformer(deletedTopics: deletedTopics, runtime: gateway.runtime),
+            performer: GroupEffectPerformer(deletedTopics: deletedTopics, runtime: gateway.runtime, gateway: gateway),
             environment: node.environment, mutant: node.configuration.mutant)
         shard.replica = try opener.add(
             group, GroupMachine(shard), checkpoint?.mark ?? .initial(first), in: GroupShard.directory(of: group), isNewcomer: isNewcomer)
@@ -137,10 +137,18 @@ private struct GroupEffectPerformer: EffectPerformer {
 
     let deletedTopics: DeletedTopicFinder
     let runtime: CoreRuntime
+    /// Weak, because the gateway owns the shards.
+    weak var gateway: GatewayCore?
 
     func perform(_ effect: GroupEffect, of shard: GroupShard) {
         switch effect {
         case .findDeletedTopics(let topics, let time): deletedTopics.find(among: topics, at: time, for: shard)
+        case .changeShareState(let job):
+            guard let gateway else { return }
+            job.send(from: gateway) { [weak shard, clock = runtime.environment.clock] codes in
+                shard?.logic.share.keeper.finished(job, codes, at: clock.now)
+                shard?.submit { _, _ in }
+            }
         case .assign(let job):
             runtime.runOnLane(runtime.environment.assignmentLane) { _ in
                 job.run()

@@ -276,7 +276,7 @@ extension BrokerConfigs {
     )
     package static let groupCoordinatorRebalanceProtocols = start(
         "group.coordinator.rebalance.protocols", .list, "classic,consumer", .listOf(["classic", "consumer", "streams", "share"]),
-        "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic is always enabled; streams and share are not supported."
+        "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic and share are always enabled; streams is not supported."
     )
     package static let groupConsumerAssignors = start(
         "group.consumer.assignors", .list, "uniform,range,roundrobin",

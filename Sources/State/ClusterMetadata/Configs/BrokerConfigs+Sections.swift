@@ -15,6 +15,7 @@ extension BrokerConfigs {
         Section(title: "Producers and transactions", configs: producers),
         Section(title: "Consumer groups and offsets", configs: groups),
         Section(title: "The consumer group protocol (KIP-848)", configs: consumerProtocol),
+        Section(title: "Members of share groups", configs: ShareMemberConfigs.ofBroker),
         Section(title: "Without effect", configs: stored),
     ]
 

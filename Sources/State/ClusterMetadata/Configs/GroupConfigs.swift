@@ -1,14 +1,14 @@
 package import Environment
 
-/// The per-group settings (KIP-848 and its successors). Only the `consumer.*` settings have an effect. Broker settings supply their
+/// The per-group settings (KIP-848 and its successors). The `streams.*` settings have no effect. Broker settings supply their
 /// defaults and bounds.
 package enum GroupConfigs {
     /// A duration that a group may set for itself.
     package struct Key: Sendable {
         package let name: String
-        fileprivate let value: BrokerKey<Duration>
-        fileprivate let low: BrokerKey<Duration>
-        fileprivate let high: BrokerKey<Duration>
+        let value: BrokerKey<Duration>
+        let low: BrokerKey<Duration>
+        let high: BrokerKey<Duration>
 
         /// The group's own value, or else the broker's.
         package func value(in own: [String: String]?, _ broker: BrokerSettings) -> Duration { value.parse(own?[name]) ?? broker[value] }
@@ -66,16 +66,18 @@ package enum GroupConfigs {
     }
 
     private static let entries: [Entry] = [
-        consumer(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
-        consumer(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
-        consumer(sessionTimeout, "The session timeout of this consumer group's members."),
+        duration(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
+        duration(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
+        duration(sessionTimeout, "The session timeout of this consumer group's members."),
         stored("share.auto.offset.reset", .string, "latest", .any, "The offset at which a new share group starts."),
-        stored("share.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this share group's members."),
+        duration(ShareMemberConfigs.assignmentInterval, "The minimum time between two assignments of this share group.", isListedOnlyWhenSet: true),
+        Entry(config: ShareMemberConfigs.partitionMinMembers.definition, broker: nil),
+        duration(ShareMemberConfigs.heartbeatInterval, "The heartbeat interval of this share group's members."),
         stored(
             "share.isolation.level", .string, "read_uncommitted", .oneOf(["read_uncommitted", "read_committed"]),
             "The isolation level of a share group: whether it reads uncommitted records."),
         stored("share.record.lock.duration.ms", .int, "30000", .within(15000, 60000), "How long a member may hold the lock on a record."),
-        stored("share.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this share group's members."),
+        duration(ShareMemberConfigs.sessionTimeout, "The session timeout of this share group's members."),
         stored(
             "streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this streams group's members."),
         stored(
@@ -85,7 +87,7 @@ package enum GroupConfigs {
         stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
-    private static func consumer(_ key: Key, _ documentation: String, isListedOnlyWhenSet: Bool = false) -> Entry {
+    private static func duration(_ key: Key, _ documentation: String, isListedOnlyWhenSet: Bool = false) -> Entry {
         var config = ConfigDefinition(key.name, .int, nil, .atLeast(1), .honoured, .dynamic, documentation)
         config.isListedOnlyWhenSet = isListedOnlyWhenSet
         return Entry(config: config, broker: (key.value.name, key.low.name, key.high.name))

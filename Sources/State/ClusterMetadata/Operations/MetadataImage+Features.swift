@@ -11,10 +11,20 @@ extension FeatureLevel {
     /// The feature that says whether the cluster has the consumer group protocol (KIP-848).
     package static let groupName = "group.version"
     package static let groupVersion: Int16 = 1
-    fileprivate static let allNames = "\(name), \(groupName) and \(transactionName)"
+    /// The feature that says whether the cluster has share groups: 1 with KIP-932, and 2 with dead-letter topics (KIP-1191).
+    package static let shareName = "share.version"
+    package static let shareVersion: Int16 = 2
+    fileprivate static let allNames = "\(name), \(groupName), \(shareName) and \(transactionName)"
 
     /// The value of ``groupName`` in a cluster at this level.
     package var groupFeature: Int16 { self >= .consumerProtocol ? Self.groupVersion : 0 }
+    package var shareFeature: Int16 { self >= .shareGroups ? Self.shareVersion : 0 }
+
+    /// The features that follow from this level. Setup scripts for Kafka 4.1 enable share groups with `share.version=1`, so UpdateFeatures
+    /// accepts that too.
+    fileprivate func derivedFeatures(transactions: Int16) -> [String: Int16] {
+        [Self.transactionName: transactions, Self.groupName: groupFeature, Self.shareName: shareFeature]
+    }
 }
 
 extension MetadataImage {
@@ -36,8 +46,8 @@ extension MetadataImage {
     package func updateFeature(_ name: String, to level: FeatureLevel) -> MetadataDecision<OperationError?> {
         let refuse = { (message: String) in MetadataDecision<OperationError?>([], OperationError(.invalidFeatureLevel, message)) }
         let transactions = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
-        if let current = [FeatureLevel.transactionName: transactions, FeatureLevel.groupName: featureLevel.groupFeature][name] {
-            return level.rawValue == current
+        if let current = featureLevel.derivedFeatures(transactions: transactions)[name] {
+            return level.rawValue == current || (name == FeatureLevel.shareName && level.rawValue == 1 && current > 1)
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {

@@ -25,10 +25,12 @@ package struct ShareStateJob: Equatable, Sendable {
 /// The result of an administrator's change to a share group.
 package struct ShareAdminResult: Equatable, Sendable {
     /// The error of the whole request.
-    package var code = ErrorCode.none
+    package var code: ErrorCode
     package var message: String?
     /// The result for each partition that was concerned.
     package var partitions: [GroupTopicPartition: ErrorCode] = [:]
+
+    package init(code: ErrorCode = .none, message: String? = nil) { (self.code, self.message) = (code, message) }
 }
 
 /// Where a group's work for the leaders of its partitions stands.

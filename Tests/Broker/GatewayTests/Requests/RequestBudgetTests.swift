@@ -105,7 +105,8 @@ import Testing
         // was named twice, DescribeTransactions and ConsumerGroupDescribe that there is none of the name.
         let others: Set<ApiKey> = [
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
-            .listTransactions, .describeTransactions, .consumerGroupHeartbeat, .consumerGroupDescribe,
+            .listTransactions, .describeTransactions, .consumerGroupHeartbeat, .consumerGroupDescribe, .shareGroupHeartbeat,
+            .shareGroupDescribe,
         ]
         let reported = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
         if !others.contains(api) { #expect(reported.contains(.policyViolation), "\(api): \(reported)") }

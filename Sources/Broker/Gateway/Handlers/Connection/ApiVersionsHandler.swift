@@ -29,6 +29,10 @@ struct ApiVersionsHandler: RequestHandler {
     private static let softwareBytesMax = 256
 
     private static let consumerProtocolKeys = [ApiKey.consumerGroupHeartbeat.rawValue, ApiKey.consumerGroupDescribe.rawValue]
+    private static let shareGroupKeys = [
+        ApiKey.shareGroupHeartbeat, .shareGroupDescribe, .shareFetch, .shareAcknowledge, .describeShareGroupOffsets,
+        .alterShareGroupOffsets, .deleteShareGroupOffsets,
+    ].map(\.rawValue)
 
     /// During a rolling upgrade, a request may be forwarded to a node that serves no later version.
     private static let versionsOfOlderNodes: [Int16: Int16] = [ApiKey.txnOffsetCommit.rawValue: 5, ApiKey.deleteGroups.rawValue: 2]
@@ -52,6 +56,7 @@ struct ApiVersionsHandler: RequestHandler {
         guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
         if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
+        if !cluster.expects(.shareGroups) { response.apiKeys.removeAll { Self.shareGroupKeys.contains($0.apiKey) } }
         if !cluster.expects(.offsetTopicIDs) {
             for (index, api) in response.apiKeys.enumerated() {
                 response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
@@ -76,6 +81,7 @@ struct ApiVersionsHandler: RequestHandler {
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.groupName, 0, FeatureLevel.groupVersion) },
+            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.shareName, 0, FeatureLevel.shareVersion) },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
@@ -85,10 +91,10 @@ struct ApiVersionsHandler: RequestHandler {
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
             .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
-        let group = image.featureLevel.groupFeature
-        guard group > 0 else { return }
-        response.finalizedFeatures.append(
-            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.groupName, group, group) })
+        let ofGroups = [(FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature)]
+        for (name, value) in ofGroups where value > 0 {
+            response.finalizedFeatures.append(.with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (name, value, value) })
+        }
     }
 
     /// KIP-511: letters, digits, `-` and `.`, with a letter or digit at both ends.

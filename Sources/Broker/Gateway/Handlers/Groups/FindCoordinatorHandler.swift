@@ -10,7 +10,7 @@ import PeerCalls
 /// - v1: transactions too; throttle time, error message.
 /// - v3: flexible.
 /// - v4: many keys at once (KIP-699).
-/// - v6: share groups, which are not supported and are rejected as an unknown key type.
+/// - v6: Kafka's internal share coordinator. Partitions keep that state here, so the key type is rejected as unknown.
 ///
 /// Waits briefly for shards without a leader, because a client's back-off is longer than an election.
 struct FindCoordinatorHandler: RequestHandler {

@@ -1,0 +1,128 @@
+import Authorization
+import ClusterMetadata
+import Coordination
+import GroupCoordinator
+import KafkaMessages
+import KafkaProtocol
+import ShareDelivery
+
+/// AlterShareGroupOffsets, v0: sets the start offsets of a share group without members, and creates the group if there is none.
+///
+/// With Martlet's tagged fields it redrives failed records instead. The group may then have members.
+struct AlterShareGroupOffsetsHandler: RequestHandler {
+    static let versions: ClosedRange<Int16> = 0...0
+    static let forwarding = ForwardingRule { planner in
+        planner.start { (message: AlterShareGroupOffsetsRequest) -> CoordinatorPlans.Whole<AlterShareGroupOffsetsRequest>? in
+            .whole(message, to: planner.coordinators.shareGroup(message.groupId), .ifRejected, code: \.errorCode)
+        }
+    }
+
+    private static let redrivenMax = 10_000
+
+    let cluster: ClusterState
+    let accessControl: AccessControl
+    let coordinatorClient: CoordinatorClient
+    let shareStates: ShareStateClient
+
+    typealias Response = AlterShareGroupOffsetsResponse
+
+    static func admit(_ message: inout AlterShareGroupOffsetsRequest, for access: Access) -> Admission<Response> {
+        guard access.allowsCommit(for: message.groupId, in: -1) else { return .refused(failure(.groupAuthorizationFailed)) }
+        let metadata = access.metadata
+        // `redrive` authorizes its own topics.
+        return .without(access.withhold(from: &message.topics, .read, on: .topic, name: \.topic)) { response, withheld in
+            guard response.errorCode.isNone else { return }
+            response.topics += withheld.map { result(for: $0, metadata) { _ in .topicAuthorizationFailed } }
+        }
+    }
+
+    func handle(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
+        guard request.context.take(work: message.topics.reduce(message.redrives.count) { $0 + 1 + $1.partitions.count }) else {
+            return request.respond(Self.failure(.policyViolation, "The request names too many partitions."))
+        }
+        guard !message.groupId.isEmpty else { return request.respond(Self.failure(.invalidGroupId)) }
+        if message.redrives.isEmpty, !message.redriveDryRun { reset(message, request) } else { redrive(message, request) }
+    }
+
+    private func reset(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
+        let (metadata, catalog, client) = (cluster.metadata, cluster.groupCatalog, request.groupSession.client)
+        var (offsets, topics) = ([GroupTopicPartition: Int64](), [KafkaUUID: AssignedTopic]())
+        for asked in message.topics {
+            guard let topic = catalog.topic(named: asked.topic) else { continue }
+            for partition in asked.partitions where (0..<topic.partitionCount).contains(partition.partitionIndex) {
+                offsets[GroupTopicPartition(topic: topic.id, partition: partition.partitionIndex)] = partition.startOffset
+                topics[topic.id] = topic
+            }
+        }
+        let sorted = topics.values.sorted { $0.id < $1.id }
+        coordinatorClient.onGroup(message.groupId, for: request) { [offsets] groups, reply, decision in
+            groups.share.keeper.reset(message.groupId, to: offsets, in: sorted, from: client, reply: reply, &decision)
+        } done: { (outcome: Result<ShareAdminResult, CoordinatorError>) in
+            let result = ShareAdminResult(outcome, to: request)
+            guard result.code.isNone else { return request.respond(Self.failure(result.code, result.message)) }
+            // Admin clients retry only after an error of the whole request.
+            guard offsets.keys.allSatisfy({ result.partitions[$0] ?? .coordinatorNotAvailable != .coordinatorNotAvailable }) else {
+                return request.respond(Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
+            }
+            let results = message.topics.map { Self.result(for: $0, metadata) { result.partitions[$0] ?? .unknownTopicOrPartition } }
+            request.respond(Response.with { $0.topics = results })
+        }
+    }
+
+    /// The partitions' leaders decide, so the coordinator takes no part.
+    private func redrive(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
+        guard cluster.metadata.featureLevel >= .shareGroups else { return request.respond(Self.failure(.unsupportedVersion)) }
+        guard message.topics.isEmpty, message.redrives.reduce(0, { $0 + $1.offsets.count }) <= Self.redrivenMax else {
+            return request.respond(Self.failure(.invalidRequest, "A redrive has no Topics, and at most \(Self.redrivenMax) offsets."))
+        }
+        let access = accessControl.access(of: request)
+        var (response, calls, places) = (Response(), [ShareStateRequest](), [Int]())
+        for asked in message.redrives {
+            var entry = Response.Redrive.with { ($0.topic, $0.partitionIndex) = (asked.topic, asked.partitionIndex) }
+            if !access.allows(.read, on: .topic, asked.topic) {
+                entry.errorCode = .topicAuthorizationFailed
+            } else if let record = cluster.metadata.partition(asked.topic, asked.partitionIndex) {
+                let operation = ShareStateOperation.redrive(
+                    offsets: asked.offsets, isDryRun: message.redriveDryRun, isForced: message.redriveForced)
+                calls.append(ShareStateRequest(group: message.groupId, partition: record.group, operation: operation))
+                places.append(response.redrives.count)
+            } else {
+                entry.errorCode = .unknownTopicOrPartition
+            }
+            response.redrives.append(entry)
+        }
+        shareStates.perform(calls) { results in
+            for (place, result) in zip(places, results) {
+                switch result {
+                case .success(let state): response.redrives[place].outcomes = state.redriven.map(\.rawValue)
+                case .failure(let code): response.redrives[place].errorCode = code
+                }
+            }
+            request.respond(response)
+        }
+    }
+
+    private static func result(
+        for asked: AlterShareGroupOffsetsRequest.Topic, _ metadata: MetadataImage, code: (GroupTopicPartition) -> ErrorCode
+    ) -> Response.Topic {
+        let id = metadata.topics[asked.topic]?.id ?? .zero
+        let partitions = asked.partitions.map(\.partitionIndex).map { index -> Response.Partition in
+            let code = code(GroupTopicPartition(topic: id, partition: index))
+            return .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (index, code, code.isNone ? nil : code.message) }
+        }
+        return .with { ($0.topic, $0.topicId, $0.partitions) = (asked.topic, id, partitions) }
+    }
+
+    private static func failure(_ code: ErrorCode, _ message: String? = nil) -> Response {
+        .with { ($0.errorCode, $0.errorMessage) = (code, message ?? code.message) }
+    }
+}
+
+extension ShareAdminResult {
+    init(_ outcome: Result<ShareAdminResult, CoordinatorError>, to request: Request) {
+        switch outcome {
+        case .success(let result): self = result
+        case .failure(let error): self.init(code: ErrorCode(error, to: request.apiKey))
+        }
+    }
+}
