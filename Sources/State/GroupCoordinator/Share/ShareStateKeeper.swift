@@ -29,10 +29,12 @@ package final class ShareStateKeeper {
     // MARK: - Requests
 
     /// AlterShareGroupOffsets. It creates the group if there is none.
-    /// - Parameter topics: those of `offsets`.
+    /// - Parameters:
+    ///   - topics: those of `offsets`.
+    ///   - isRestore: the topics are being restored and deliver nothing yet, so the group may have members.
     package func reset(
         _ name: String, to offsets: [GroupTopicPartition: Int64], in topics: [AssignedTopic], from client: GroupClient,
-        reply: @escaping Reply<ShareAdminResult>, _ decision: inout GroupDecision
+        isRestore: Bool = false, reply: @escaping Reply<ShareAdminResult>, _ decision: inout GroupDecision
     ) {
         do throws(MemberRefusal) {
             try table.checkName(name, decision)
@@ -42,7 +44,7 @@ package final class ShareStateKeeper {
         } catch {
             return decision.respond(reply, ShareAdminResult(code: error.code, message: error.message))
         }
-        enqueue(.reset(offsets, in: topics), for: name, reply: reply, &decision)
+        enqueue(.reset(offsets, in: topics), for: name, allowsMembers: isRestore, reply: reply, &decision)
     }
 
     /// DeleteShareGroupOffsets. The result has no partitions of a topic that the group does not have.
@@ -61,10 +63,10 @@ package final class ShareStateKeeper {
     }
 
     private func enqueue(
-        _ change: ShareUpkeep.Change, for name: String, reply: @escaping Reply<ShareAdminResult>, _ decision: inout GroupDecision
+        _ change: ShareUpkeep.Change, for name: String, allowsMembers: Bool = false, reply: @escaping Reply<ShareAdminResult>, _ decision: inout GroupDecision
     ) {
         let group = table.open(name, &decision)
-        guard group.members.isEmpty else {
+        guard group.members.isEmpty || allowsMembers else {
             return decision.respond(reply, ShareAdminResult(code: .nonEmptyGroup, message: "The group has members. Stop them first."))
         }
         let isBeingDeleted = if case .deleteGroup = group.upkeep.requests.last?.change { true } else { false }
