@@ -190,7 +190,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "KafkaMessages", "KafkaRecords", "ArchiveFormat", bytes,
+                "KafkaMessages", "KafkaRecords", "ArchiveFormat", "ShareDelivery", bytes,
             ]),
         module(
             "KafkaClient",
@@ -259,6 +259,7 @@ let package = Package(
         executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/Broker/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
+        tests("ShareDeliveryTests", ["ShareDelivery", "Environment", "KafkaProtocol", bytes]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
         tests("RecordFormatsTests", ["RecordFormats", "Environment"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
@@ -291,7 +292,7 @@ let package = Package(
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
                 "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls",
-                "ArchiveFormat", bytes,
+                "ArchiveFormat", "ShareDelivery", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -315,7 +316,7 @@ let package = Package(
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", bytes,
+                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", "ShareDelivery", "ClusterHealth", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),

@@ -130,6 +130,14 @@ groups:
           summary: "The rebalance of a consumer group has stalled on node {{ $labels.affected_node }}."
           description: martlet cluster status names the group and the member that it waits for.
 
+      - alert: MartletDeadLettersStalled
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="dead_letters_stalled"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} cannot write the dead letters of a share group."
+          description: martlet cluster status names the group and the cause.
+
       - alert: MartletArchiveNotOwned
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced|archive_ahead"}) > 0
         for: 1m
@@ -193,7 +201,7 @@ groups:
             kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
             kind!~"writes_stalled|replica_stalled|transaction_stalled|out_of_files|lost_history|second_cluster",
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
-            kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
+            kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|dead_letters_stalled|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",
             kind!~"serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
           }) > 0

@@ -19,7 +19,7 @@ from harness.node import ROOT, Node
 from harness.wire import Wire
 
 FAMILIES = """
-acls admin apiversions compaction fetch groups_classic groups_consumer listoffsets metadata offsets produce quotas sasl transactions
+acls admin apiversions compaction fetch groups_classic groups_consumer listoffsets metadata offsets produce quotas sasl share_groups transactions
 """.split()
 
 # What the recorded broker was set to.
@@ -61,6 +61,12 @@ FAMILY_CONFIG = {
     },
     "quotas": {**WITH_LOGINS, "log.retention.hours": None, "log.segment.bytes": None},
     "sasl": WITH_LOGINS,
+    "share_groups": {
+        "group.share.assignment.interval.ms": 0,
+        "group.share.min.session.timeout.ms": 1000,
+        "group.share.min.heartbeat.interval.ms": 500,
+        "group.share.min.record.lock.duration.ms": 1000,
+    },
 }
 
 # What the recorded cluster had set for all brokers, while it ran.

@@ -49,6 +49,8 @@ package struct Simulation: Sendable {
             if let nodes { profile.resize(to: nodes) }
             if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
             if [1, 2, 4].contains(seed % 9), mutant == nil { HistoryFaults.adjust(&profile) }
+            // The first seeds keep their runs, on which the coverage test depends.
+            if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }

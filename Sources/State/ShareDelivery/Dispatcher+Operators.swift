@@ -5,7 +5,8 @@ import KafkaProtocol
 extension Dispatcher {
     /// The figures, and the unfinished records from an offset on.
     /// - Parameter log: the offsets that the log has.
-    package func describe(_ state: DeliveryState, log: Range<Int64>, from: Int64, rangesMax: Int, at time: DeliveryTime) -> ShareStateResult {
+    package func describe(_ state: DeliveryState, log: Range<Int64>, from: Int64, rangesMax: Int, at time: DeliveryTime) -> ShareStateResult
+    {
         var result = ShareStateResult()
         guard state.hasStarted else { return result }
         (result.startOffset, result.lag) = (max(state.startOffset, log.lowerBound), state.lag(in: log))

@@ -243,7 +243,9 @@ package struct Dispatcher {
                 taken.ranges.append((offsets, deliveryCount))
             }
             tally.delivered += count
-            (allowance.records, allowance.hasAcquired, next) = (portion == nil ? allowance.records - Int(count) : 0, true, offsets.upperBound)
+            (allowance.records, allowance.hasAcquired, next) = (
+                portion == nil ? allowance.records - Int(count) : 0, true, offsets.upperBound
+            )
             if portion != nil { break }
         }
         return next > batch.lowerBound

@@ -62,6 +62,9 @@ import Testing
             api: .produce, met: appending,
             known: ofLeaders.union([.notEnoughReplicas, .outOfOrderSequenceNumber, .invalidProducerEpoch, .offsetOutOfRange])),
         Row(api: .fetch, met: reading, known: ofLeaders.union([.offsetOutOfRange])),
+        // A share group's leader handles an offset that is out of range itself.
+        Row(api: .shareFetch, met: reading, known: ofLeaders.union([.offsetOutOfRange])),
+        Row(api: .shareAcknowledge, met: reading, known: ofLeaders.union([.offsetOutOfRange])),
         Row(api: .listOffsets, met: reading, known: ofLeaders.union([.offsetOutOfRange])),
         Row(api: .offsetForLeaderEpoch, met: reading, known: ofLeaders.union([.offsetOutOfRange])),
         Row(api: .initProducerId, met: controlling + coordinating, known: ofCoordinators.union([.coordinatorLoadInProgress])),

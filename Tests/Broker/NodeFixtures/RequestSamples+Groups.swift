@@ -78,6 +78,23 @@ extension RequestSamples {
         }
     }
 
+    @Sendable static func shareFetch(_ count: Int) -> any RequestMessage {
+        var request = ShareFetchRequest.with { ($0.groupId, $0.memberId, $0.maxRecords) = ("queue", "member", 10) }
+        request.topics = (0..<count).map { number in
+            .with { ($0.topicId, $0.partitions) = (KafkaUUID(high: 1, low: .init(number)), [ShareFetchRequest.Partition()]) }
+        }
+        return request
+    }
+
+    @Sendable static func shareAcknowledge(_ count: Int) -> any RequestMessage {
+        var request = ShareAcknowledgeRequest.with { ($0.groupId, $0.memberId, $0.shareSessionEpoch) = ("queue", "member", -1) }
+        let partition = ShareAcknowledgeRequest.Partition.with { $0.acknowledgementBatches = [.with { $0.acknowledgeTypes = [1] }] }
+        request.topics = (0..<count).map { number in
+            .with { ($0.topicId, $0.partitions) = (KafkaUUID(high: 1, low: .init(number)), [partition]) }
+        }
+        return request
+    }
+
     @Sendable static func offsetCommit(_ count: Int) -> any RequestMessage {
         OffsetCommitRequest.with {
             $0.groupId = "offsets"

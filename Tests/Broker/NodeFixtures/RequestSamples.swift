@@ -21,7 +21,7 @@ package enum RequestSamples {
         .consumerGroupHeartbeat: (1, consumerGroupHeartbeat), .consumerGroupDescribe: (1, consumerGroupDescribe),
         .shareGroupHeartbeat: (1, shareGroupHeartbeat), .shareGroupDescribe: (1, shareGroupDescribe),
         .describeShareGroupOffsets: (1, describeShareOffsets), .alterShareGroupOffsets: (0, alterShareOffsets),
-        .deleteShareGroupOffsets: (0, deleteShareOffsets),
+        .deleteShareGroupOffsets: (0, deleteShareOffsets), .shareFetch: (2, shareFetch), .shareAcknowledge: (2, shareAcknowledge),
         .alterReplicaLogDirs: (2, alterReplicaLogDirs), .describeQuorum: (2, describeQuorum), .updateFeatures: (1, updateFeatures),
         .alterPartitionReassignments: (1, alterPartitionReassignments), .listPartitionReassignments: (0, listPartitionReassignments),
         .addPartitionsToTxn: (3, addPartitionsToTxn), .txnOffsetCommit: (3, txnOffsetCommit), .writeTxnMarkers: (1, writeTxnMarkers),

@@ -39,7 +39,7 @@ import Testing
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.
-        let elsewhere = rare.union(ConsumerProtocolSimulationTests.marks).union(GroupOutageTests.marks)
+        let elsewhere = rare.union(ConsumerProtocolSimulationTests.marks).union(GroupOutageTests.marks).union(ShareSimulationTests.marks)
         let missing = Coverage.allCases.filter { !elsewhere.contains($0) && !reached.contains($0) }
         #expect(missing.isEmpty)
     }

@@ -44,6 +44,8 @@ final class SharePartitionLeader {
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
     private var chargedBytes = 0
+    private var confirmations: [UInt64: (Bool) -> Void] = [:]
+    private var lastConfirmation: UInt64 = 0
 
     private static let changesPerEntry = 10000
     private static let retryPause: Duration = .milliseconds(50)
@@ -78,6 +80,7 @@ final class SharePartitionLeader {
         host.budget.add(-chargedBytes)
         deadLetters.noteSuccess()
         failWaiters(.notLeader)
+        for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
 
     // MARK: - Events
@@ -126,7 +129,7 @@ final class SharePartitionLeader {
             return done(ShareFailure(ErrorCode(error, to: .shareAcknowledge)))
         }
         dispatcher.confirm(plan, state, at: time)
-        if plan.changes.isEmpty { partition.confirmLeadership(since: partition.lastEntry, respond) }
+        if plan.changes.isEmpty { confirmLeadership(since: partition.lastEntry, respond) }
         if !waiters.isEmpty { schedule() }
     }
 
@@ -170,7 +173,9 @@ final class SharePartitionLeader {
 
         let now = host.runtime.now
         let (keepsBlocked, start) = (settings.rules.ordersByKey && !host.budget.isTight, state.startOffset)
-        windows.evict(at: now) { keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound }
+        windows.evict(at: now) {
+            keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
+        }
         if host.budget.isTight { windows.shrink(to: 0) }
         let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount
         host.budget.add(bytes - chargedBytes)
@@ -206,7 +211,8 @@ final class SharePartitionLeader {
             dispatcher.unproposed.removeFirst(changes.count)
         }
         guard !isTrimming, state.hasStarted,
-            let trim = state.neededTrim(logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
+            let trim = state.neededTrim(
+                logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
         else { return }
         isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
     }
@@ -263,8 +269,17 @@ final class SharePartitionLeader {
     private func grant(_ taken: Acquisition, to waiter: Waiter) {
         windows.noteUse(of: taken, at: host.runtime.now)
         if newcomers.first?.claim === waiter.claim { newcomers.removeFirst() }
-        partition.confirmLeadership(since: waiter.since) { [weak host] isLeading in
-            host?.report(.granted(isLeading ? taken : nil), to: waiter.claim, at: waiter.position)
+        confirmLeadership(since: waiter.since) { [unowned host] isLeading in
+            host.report(.granted(isLeading ? taken : nil), to: waiter.claim, at: waiter.position)
+        }
+    }
+
+    /// A replica that is removed drops its callbacks, so ``stop()`` fails those that are left.
+    private func confirmLeadership(since entry: LogIndex, _ done: @escaping (Bool) -> Void) {
+        lastConfirmation += 1
+        confirmations[lastConfirmation] = done
+        partition.confirmLeadership(since: entry) { [weak self, lastConfirmation] in
+            self?.confirmations.removeValue(forKey: lastConfirmation)?($0)
         }
     }
 

@@ -19,7 +19,9 @@ package struct ShareStateServer {
     package func perform(_ requests: [ShareStateRequest], done: @escaping ([Outcome]) -> Void) {
         let outcomes = Collector(count: requests.count, done)
         for (position, request) in requests.enumerated() {
-            host.on(host.localNode.owner(of: request.partition), { $0.operations.perform(request, done: $1) }) { outcomes.set(position, $0) }
+            host.on(host.localNode.owner(of: request.partition), { $0.operations.perform(request, done: $1) }) {
+                outcomes.set(position, $0)
+            }
         }
     }
 
@@ -29,7 +31,8 @@ package struct ShareStateServer {
             // A copy, because the leader writes the offset into the bytes.
             let batch = try RecordBatch(parsing: ByteBuffer(bytes: call.batch.readableBytesView))
             let header = batch.header
-            guard batch.hasValidChecksum, header.recordCount - 1 == header.lastOffsetDelta, !header.isControl, !header.isTransactional else {
+            guard batch.hasValidChecksum, header.recordCount - 1 == header.lastOffsetDelta, !header.isControl, !header.isTransactional
+            else {
                 return done(.corruptMessage)
             }
             let append = AppendBatch(
@@ -98,7 +101,11 @@ package struct ShareStateServer {
             result.oldestTimestamp = timestamp ?? -1
             done(.success(result))
         }
-        if case .known = oldest { respond(oldest.timestamp()) } else { host.runtime.runOnLane(work: { _ in oldest.timestamp() }, done: respond) }
+        if case .known = oldest {
+            respond(oldest.timestamp())
+        } else {
+            host.runtime.runOnLane(work: { _ in oldest.timestamp() }, done: respond)
+        }
     }
 
     private func redrive(

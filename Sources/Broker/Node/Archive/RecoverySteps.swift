@@ -77,7 +77,8 @@ final class RecoverySteps: CoreService {
             captured[group] = (attempt, shard.image, context.gateway.cluster.groupCatalog)
             expiry = context.environment.clock.now + Self.keptMax
         }
-        return RecoveryMark(group: group, term: shard.replica.term.rawValue, value: Int64(count))
+        return RecoveryMark(
+            group: group, term: shard.replica.term.rawValue, value: Int64(count), stableOffset: shard.image.hasShareGroups ? 1 : 0)
     }
 
     private func captureEnds(of group: RaftGroupID) -> RecoveryMark? {

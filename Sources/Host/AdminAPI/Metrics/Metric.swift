@@ -31,6 +31,7 @@ extension Metric {
         Section(title: "Health", metrics: health),
         Section(title: "Node", metrics: node), Section(title: "Clients", metrics: clients),
         Section(title: "Consumer groups", metrics: groups),
+        Section(title: "Share groups", metrics: ShareGroupMetrics.all),
         Section(title: "Transactions", metrics: transactions),
         Section(title: "Topics", metrics: topics), Section(title: "Replication", metrics: replication),
         Section(title: "Process", metrics: process), Section(title: "Log and admin HTTP", metrics: reported),

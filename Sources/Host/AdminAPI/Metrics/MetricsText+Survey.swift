@@ -29,6 +29,7 @@ extension MetricsText {
         writeClients(survey)
         var omitted = writeQuotas(survey, seriesMax: seriesMax)
         omitted += writeGroups(survey, seriesMax: seriesMax)
+        omitted += ShareGroupMetrics.write(survey, into: &self, seriesMax: seriesMax)
         writeTransactions(survey)
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)

@@ -339,6 +339,22 @@ extension LimitKeys {
         The longest that a partition's records wait for SeaweedMQ without any progress before the node reports \
         `publishing_stalled`.
         """,
+        "limits.shares.dead-letter-stall-max-ms": """
+        The longest that writing a dead letter may fail before the node reports `dead_letters_stalled`.
+        """,
+        "limits.shares.group-sessions-max": """
+        Share sessions of one group on one node. A further one is rejected with `SHARE_SESSION_LIMIT_REACHED`.
+        """,
+        "limits.shares.ordered-records-max": """
+        Unfinished records whose keys a partition tracks for one group with `share.ordering=key`. Later records wait.
+        """,
+        "limits.shares.partition-groups-max": """
+        Share groups that have state in one partition. A further group is not assigned the partition.
+        """,
+        "limits.shares.unfinished-ranges-max": """
+        Ranges of unfinished records of one share group in one partition. At the limit the group gets retries, but no new \
+        records.
+        """,
         "limits.snapshots.bytes-per-second": """
         Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the \
         sending node, which also serves clients.

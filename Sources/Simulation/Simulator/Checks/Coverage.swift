@@ -146,4 +146,13 @@ package enum Coverage: String, CaseIterable, Sendable {
     case groupUpgraded
     /// A classic member stayed while its consumer group became a classic group.
     case groupDowngraded
+    /// A share group got a released record again after its back-off.
+    case retryAwaited
+    /// With order per key, a record followed one that was delivered more than once.
+    case keyWaitedForRetry
+    case deadLetterWritten
+    /// Two leaders delivered the same record to a share group.
+    case redeliveredByNewLeader
+    /// A worker acknowledged a record whose lock it had lost.
+    case lateAcknowledgementRejected
 }

@@ -27,6 +27,8 @@ struct GroupTraffic: Sendable {
     var operationsMax = 200
     /// One entry for each group with members of the consumer protocol (``ConsumerGroupWorkload``).
     var consumerGroups: [ProtocolMix] = []
+    /// See ``ShareGroupWorkload``.
+    var hasShareGroups = false
 
     /// Broker settings for every node, with intervals short enough for a simulated run.
     static let settings = [
@@ -48,6 +50,7 @@ struct GroupTraffic: Sendable {
 
     func addClients(to world: SimulatedWorld) {
         let (places, nodes) = (world.places, world.profile.nodes)
+        if hasShareGroups { world.add { index, _ in ShareGroupWorkload(index: index, world: world) } }
         for number in 0..<groups {
             let history = Self.history(of: "members-\(number)", in: world)
             // The first group uses a client id whose heartbeats the coordinator holds open. All members of a group share one client id.

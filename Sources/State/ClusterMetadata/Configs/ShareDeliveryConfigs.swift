@@ -9,11 +9,13 @@ package enum ShareDeliveryConfigs {
         let low: BrokerKey<Int>
         let high: BrokerKey<Int>
 
-        fileprivate init(_ name: String, _ value: Int, _ bounds: ClosedRange<Int>, _ rule: ConfigRule, isListed: Bool = false, _ text: String) {
+        fileprivate init(
+            _ name: String, _ value: Int, _ bounds: ClosedRange<Int>, _ rule: ConfigRule, isListed: Bool = false, _ text: String
+        ) {
             own = key("share.\(name)", .int, "\(value)", rule, isListed: isListed, text)
-            self.value = key("group.share.\(name)", .int, "\(value)", rule, .atStart, isListed: true, text)
-            low = key("group.share.min.\(name)", .int, "\(bounds.lowerBound)", rule, .atStart, "The minimum that a group may set.")
-            high = key("group.share.max.\(name)", .int, "\(bounds.upperBound)", rule, .atStart, "The maximum that a group may set.")
+            self.value = key("group.share.\(name)", .int, "\(value)", rule, update: .atStart, isListed: true, text)
+            low = key("group.share.min.\(name)", .int, "\(bounds.lowerBound)", rule, update: .atStart, "The minimum that a group may set.")
+            high = key("group.share.max.\(name)", .int, "\(bounds.upperBound)", rule, update: .atStart, "The maximum that a group may set.")
         }
 
         /// The group's own value, or else the broker's.
@@ -53,7 +55,7 @@ package enum ShareDeliveryConfigs {
     // MARK: - Broker settings
 
     package static let sessionsMax = key(
-        "group.share.max.share.sessions", .int, "10000", .atLeast(1), .atStart, isListed: true,
+        "group.share.max.share.sessions", .int, "10000", .atLeast(1), update: .atStart, isListed: true,
         "The maximum number of share sessions on a node.")
     package static let deadLetterPrefix = key(
         "errors.deadletterqueue.topic.name.prefix", .string, "dlq.", .any, "The prefix that the names of dead-letter topics must have.")
@@ -84,7 +86,7 @@ package enum ShareDeliveryConfigs {
     }
 
     private static func key<Value>(
-        _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, _ update: ConfigDefinition.Update = .dynamic,
+        _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, update: ConfigDefinition.Update = .dynamic,
         isListed: Bool = false, _ documentation: String
     ) -> BrokerKey<Value> {
         var config = ConfigDefinition(name, type.kind, value, rule, .honoured, update, documentation)

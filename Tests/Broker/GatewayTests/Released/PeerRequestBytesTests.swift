@@ -8,6 +8,7 @@ import PeerCalls
 import Raft
 import RecordLog
 import Replication
+import ShareDelivery
 import Storage
 import Testing
 import TransactionCoordinator
@@ -41,6 +42,17 @@ import TransactionCoordinator
         try expectRequest(LogEndsCall(groups: Self.groups), "80", Self.groupBytes)
         let ends = [LogEnds(group: RaftGroupID(4096), start: 1, end: 258)]
         try expectResponse(of: LogEndsCall.self, ends, "00000001", "0000000000001000", "0000000000000001", "0000000000000102")
+    }
+
+    @Test func theCallsOfShareGroups() throws {
+        let (partition, partitionBytes, three) = (RaftGroupID(4096), "0000000000001000", "0000000000000003")
+        let request = ShareStateRequest(group: "g", partition: partition, operation: .delete(epoch: 3))
+        try expectRequest(ShareStateCall(requests: [request]), "d2", "00000001", "0000000167", partitionBytes, "02", three)
+        try expectResponse(of: ShareStateCall.self, [.failure(.notLeaderOrFollower)], "d2", "00000001", "0006")
+        try expectRequest(DeadLettersCall(partition: partition, batch: ByteBuffer(string: "g")), "d3", partitionBytes, "0000000167")
+        try expectRequest(ShareStartsCall(partitions: Self.groups), "d4", Self.groupBytes)
+        let starts = [ShareStart(group: "g", partition: partition, offset: 3)]
+        try expectResponse(of: ShareStartsCall.self, starts, "d4", "01", "00000001", "0000000167", partitionBytes, three)
     }
 
     @Test func whenRecordsWereWritten() throws {

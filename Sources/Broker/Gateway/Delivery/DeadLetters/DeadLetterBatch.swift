@@ -62,7 +62,9 @@ struct DeadLetterBatch: Sendable {
             add("offset", "\(letter.offset)")
             add("group", group)
             add("delivery.count", "\(letter.status.deliveryCount)")
-            add("message", letter.status.phase == .rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.")
+            add(
+                "message", letter.status.phase == .rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold."
+            )
             if let original = letter.original { add("timestamp", "\(original.timestamp)") }
             if copies, copy == nil { add("copy.error", omission ?? "The source topic no longer has the record.") }
             try builder.append(key: copy?.key, value: copy?.value, timestamp: now, headers: headers)

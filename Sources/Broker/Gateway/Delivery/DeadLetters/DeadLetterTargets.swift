@@ -38,7 +38,9 @@ struct DeadLetterTargets {
         guard cluster.settings[ShareDeliveryConfigs.deadLetterAutoCreate], PendingRestore(in: cluster.metadata) == nil else {
             return fail("does not exist")
         }
-        let configs = [ConfigUpdate(name: enable.name, value: "true"), ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "delete")]
+        let configs = [
+            ConfigUpdate(name: enable.name, value: "true"), ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "delete"),
+        ]
         topicCreator.createTopics([TopicCreation(name: name, id: topicCreator.newTopicID(), configs: configs)]) { result in
             switch result.map(\.first) {
             case .failure(let error): fail("cannot be created: \(error)")

@@ -55,13 +55,16 @@ final class DeadLetterWriter {
         let next = step { (writer, found: Result<TopicRecord, DeadLetterTargets.Obstacle>) in
             switch found {
             case .failure(let obstacle): writer.fail(obstacle.reason)
-            case .success(let topic): writer.compose(offsets, for: topic, bytesMax: DeadLetterBatch.usualBytesMax) { $0.begin($1, to: topic) }
+            case .success(let topic):
+                writer.compose(offsets, for: topic, bytesMax: DeadLetterBatch.usualBytesMax) { $0.begin($1, to: topic) }
             }
         }
         targets.find(name, for: leader.partition.topic, done: next)
     }
 
-    private func compose(_ offsets: [Int64], for topic: TopicRecord, bytesMax: Int, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void) {
+    private func compose(
+        _ offsets: [Int64], for topic: TopicRecord, bytesMax: Int, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void
+    ) {
         let state = leader.state
         var batch = DeadLetterBatch(
             group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index,

@@ -31,7 +31,9 @@ struct ShareFetchHandler: RequestHandler {
                 }
             }
         }
-        let removed = message.forgottenTopicsData.flatMap { topic in topic.partitions.map { SharedPartition(topicID: topic.topicId, index: $0) } }
+        let removed = message.forgottenTopicsData.flatMap { topic in
+            topic.partitions.map { SharedPartition(topicID: topic.topicId, index: $0) }
+        }
         do throws(ShareFailure) {
             let fetches = [message.maxWaitMs, message.minBytes, message.maxBytes, message.maxRecords].contains { $0 != 0 }
             guard !(message.isRenewAck && fetches), parts.isEmpty || message.shareSessionEpoch != ShareSessions.initialEpoch else {

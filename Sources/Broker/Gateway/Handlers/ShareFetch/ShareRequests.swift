@@ -49,7 +49,9 @@ final class ShareRequests {
         leaders: ShareLeaders, sessions: ShareSessions, liveCluster: LiveCluster, accessControl: AccessControl, quotas: QuotaEnforcer,
         fetchWaits: FetchWaits
     ) {
-        (runtime, localNode, cluster, self.leaders, self.sessions) = (leaders.runtime, leaders.localNode, leaders.cluster, leaders, sessions)
+        (runtime, localNode, cluster, self.leaders, self.sessions) = (
+            leaders.runtime, leaders.localNode, leaders.cluster, leaders, sessions
+        )
         (self.liveCluster, self.accessControl, self.quotas, self.fetchWaits) = (liveCluster, accessControl, quotas, fetchWaits)
         leaders.receiveReport = { [weak self] fetch, position, report in self?.fetches[fetch]?.receive(report, at: position) }
     }

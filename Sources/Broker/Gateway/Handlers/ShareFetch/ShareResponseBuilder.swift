@@ -44,7 +44,8 @@ struct ShareResponseBuilder {
         for (topicPlace, topic) in topics.enumerated() {
             for (place, result) in topic.partitions.enumerated()
             where result.errorCode == .notLeaderOrFollower || result.acknowledgeErrorCode == .notLeaderOrFollower {
-                let hint = shares.leaderHint(for: SharedPartition(topicID: topic.topicId, index: result.partitionIndex), to: exchange.request)
+                let hint = shares.leaderHint(
+                    for: SharedPartition(topicID: topic.topicId, index: result.partitionIndex), to: exchange.request)
                 response.topics[topicPlace].partitions[place].currentLeader = .with {
                     ($0.leaderId, $0.leaderEpoch) = (hint?.node.nodeId ?? -1, hint?.epoch ?? -1)
                 }
@@ -87,7 +88,9 @@ struct ShareResponseBuilder {
         if place == topics[topic].partitions.count {
             places[partition] = place
             topics[topic].partitions.append(
-                .with { ($0.partitionIndex, $0.errorMessage, $0.acknowledgeErrorMessage, $0.records) = (partition.index, nil, nil, ByteBuffer()) })
+                .with {
+                    ($0.partitionIndex, $0.errorMessage, $0.acknowledgeErrorMessage, $0.records) = (partition.index, nil, nil, ByteBuffer())
+                })
         }
         change(&topics[topic].partitions[place])
     }
