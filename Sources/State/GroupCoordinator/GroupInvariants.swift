@@ -12,7 +12,8 @@ package enum GroupInvariants {
             audit.check(membership?.consumer == nil && membership?.share == nil, "only a classic group may form a generation")
             audit.check(generation.number > current || current == .max, "a group's generation must increase until it wraps")
         case .assignment(let generation, _, _): audit.check(generation == current, "an assignment must be for the current generation")
-        case .consumer(.epoch(let epoch)), .share(.epoch(let epoch)): audit.check(epoch == Rebalancer.next(current), "a group epoch must increase by one")
+        case .consumer(.epoch(let epoch)), .share(.epoch(let epoch)):
+            audit.check(epoch == Rebalancer.next(current), "a group epoch must increase by one")
         case .consumer(.progress(let id, let progress, _)):
             let member = membership?.consumer?.members[id]
             audit.check(member != nil, "only a member of a consumer group may hold its partitions")

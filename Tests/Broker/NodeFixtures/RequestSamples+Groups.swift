@@ -46,7 +46,10 @@ extension RequestSamples {
     }
 
     @Sendable static func shareGroupHeartbeat(_ count: Int) -> any RequestMessage {
-        ShareGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.subscribedTopicNames) = ("workers-\(count)", "member", (0..<count).map(name)) }
+        ShareGroupHeartbeatRequest.with {
+            ($0.groupId, $0.memberId, $0.subscribedTopicNames) = ("workers-\(count)", "member", (0..<count).map(name))
+            $0.rackId = nil
+        }
     }
 
     @Sendable static func shareGroupDescribe(_ count: Int) -> any RequestMessage {

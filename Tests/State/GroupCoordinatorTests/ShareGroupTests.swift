@@ -20,7 +20,7 @@ struct ShareGroupTests {
 
     @discardableResult private func heartbeat(_ id: String, epoch: Int32 = 0) throws -> ShareGroupHeartbeatResponse {
         var request = ShareGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = ("g", id, epoch) }
-        request.subscribedTopicNames = epoch == 0 ? ["t"] : nil
+        (request.rackId, request.subscribedTopicNames) = (nil, epoch == 0 ? ["t"] : nil)
         let answer = Answer<ShareGroupHeartbeatResponse>()
         host.perform { $0.share.heartbeats.heartbeat(request, from: client, reply: answer.reply, &$1) }
         return try #require(answer.value)

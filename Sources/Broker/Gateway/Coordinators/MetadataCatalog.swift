@@ -42,7 +42,8 @@ final class MetadataCatalog: GroupCatalog {
             heartbeatInterval: ShareMemberConfigs.heartbeatInterval.value(in: own, broker),
             assignmentInterval: ShareMemberConfigs.assignmentInterval.value(in: own, broker))
         return ShareMemberSettings(
-            timing: timing, membersMax: broker[ShareMemberConfigs.maxSize], partitionMembersMin: ShareMemberConfigs.partitionMembersMin(in: own))
+            timing: timing, membersMax: broker[ShareMemberConfigs.maxSize],
+            partitionMembersMin: ShareMemberConfigs.partitionMembersMin(in: own))
     }
 
     func topic(named name: String) -> AssignedTopic? {

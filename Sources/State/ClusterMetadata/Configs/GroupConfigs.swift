@@ -75,7 +75,9 @@ package enum GroupConfigs {
         duration(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
         duration(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
         duration(sessionTimeout, "The session timeout of this consumer group's members."),
-        duration(ShareMemberConfigs.assignmentInterval, "The minimum time between two assignments of this share group.", isListedOnlyWhenSet: true),
+        duration(
+            ShareMemberConfigs.assignmentInterval, "The minimum time between two assignments of this share group.",
+            isListedOnlyWhenSet: true),
         Entry(config: ShareMemberConfigs.partitionMinMembers.definition, broker: nil),
         duration(ShareMemberConfigs.heartbeatInterval, "The heartbeat interval of this share group's members."),
         duration(ShareMemberConfigs.sessionTimeout, "The session timeout of this share group's members."),

@@ -23,7 +23,8 @@ extension GroupRecord {
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
     /// Version 3 added their write order, groups of the consumer protocol, and the offset history. Version 4 added topic ids.
     /// Version 5 added share groups.
-    static let versions = FormatVersions(since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups)
+    static let versions = FormatVersions(
+        since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups)
 
     package func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))

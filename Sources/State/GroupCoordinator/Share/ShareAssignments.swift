@@ -42,7 +42,9 @@ struct ShareAssignments {
             assignable[topic.name, default: []] += topic.assignable.map { GroupTopicPartition(topic: id, partition: $0) }
         }
         let responsive = logged.members.inOrder.filter { group.members[$0.name]?.unresponsiveAt != nil }
-        let cohorts = Dictionary(grouping: responsive) { $0.value.info.subscription }.sorted { Name($0.value[0].name) < Name($1.value[0].name) }
+        let cohorts = Dictionary(grouping: responsive) { $0.value.info.subscription }.sorted {
+            Name($0.value[0].name) < Name($1.value[0].name)
+        }
         let formerEntries = responsive.reduce(0) { $0 + $1.value.partitions.count }
         var (changes, entries) = ([ConsumerChange.MemberTarget](), 0)
         for (subscription, members) in cohorts {
@@ -54,7 +56,9 @@ struct ShareAssignments {
             for (member, indexes) in zip(members, assigned) {
                 let target = indexes.map { partitions[$0] }
                 entries += target.count
-                if target != member.value.partitions { changes.append(ConsumerChange.MemberTarget(member: member.name, partitions: target)) }
+                if target != member.value.partitions {
+                    changes.append(ConsumerChange.MemberTarget(member: member.name, partitions: target))
+                }
             }
             // Checking after each subscription also bounds the work.
             guard state.memory.shard.admits((entries - formerEntries) * ShareMembership.partitionBytes, for: group.name, by: nil) else {

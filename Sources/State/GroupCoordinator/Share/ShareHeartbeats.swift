@@ -127,7 +127,8 @@ package struct ShareHeartbeats {
     }
 
     /// A member that gets no partitions because their leaders have no room for the group must not wait in silence.
-    private func checkRejection(of member: LiveShareMember, in group: LiveShareGroup, _ decision: inout GroupDecision) throws(MemberRefusal) {
+    private func checkRejection(of member: LiveShareMember, in group: LiveShareGroup, _ decision: inout GroupDecision) throws(MemberRefusal)
+    {
         guard let topic = group.upkeep.rejectedTopic, group.logged.epoch == group.logged.assignmentEpoch, !group.needsAssignment,
             let logged = group.logged.members[member.id], logged.partitions.isEmpty, logged.info.subscription.names.contains(Name(topic))
         else { return }

@@ -63,7 +63,8 @@ package final class ShareStateKeeper {
     }
 
     private func enqueue(
-        _ change: ShareUpkeep.Change, for name: String, allowsMembers: Bool = false, reply: @escaping Reply<ShareAdminResult>, _ decision: inout GroupDecision
+        _ change: ShareUpkeep.Change, for name: String, allowsMembers: Bool = false, reply: @escaping Reply<ShareAdminResult>,
+        _ decision: inout GroupDecision
     ) {
         let group = table.open(name, &decision)
         guard group.members.isEmpty || allowsMembers else {
@@ -215,7 +216,11 @@ package final class ShareStateKeeper {
         guard running.isRequested else { return }
         let request = group.upkeep.requests.removeFirst()
         if case .deleteGroup = request.change {
-            if group.logged.topics.isEmpty { state.log(.deleted, of: group.name, in: &decision) } else { result.code = .coordinatorNotAvailable }
+            if group.logged.topics.isEmpty {
+                state.log(.deleted, of: group.name, in: &decision)
+            } else {
+                result.code = .coordinatorNotAvailable
+            }
         }
         decision.respond(request.reply, result)
     }

@@ -91,7 +91,9 @@ struct ApiVersionsHandler: RequestHandler {
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
             .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
-        let ofGroups = [(FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature)]
+        let ofGroups = [
+            (FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature),
+        ]
         for (name, value) in ofGroups where value > 0 {
             response.finalizedFeatures.append(.with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (name, value, value) })
         }

@@ -55,14 +55,17 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             }
         }
         let sorted = topics.values.sorted { $0.id < $1.id }
+        let isRestore =
+            PendingRestore(in: metadata).map { restore in sorted.allSatisfy { restore.holds(metadata.topics[$0.name]) } } ?? false
         coordinatorClient.onGroup(message.groupId, for: request) { [offsets] groups, reply, decision in
-            groups.share.keeper.reset(message.groupId, to: offsets, in: sorted, from: client, reply: reply, &decision)
+            groups.share.keeper.reset(message.groupId, to: offsets, in: sorted, from: client, isRestore: isRestore, reply: reply, &decision)
         } done: { (outcome: Result<ShareAdminResult, CoordinatorError>) in
             let result = ShareAdminResult(outcome, to: request)
             guard result.code.isNone else { return request.respond(Self.failure(result.code, result.message)) }
             // Admin clients retry only after an error of the whole request.
             guard offsets.keys.allSatisfy({ result.partitions[$0] ?? .coordinatorNotAvailable != .coordinatorNotAvailable }) else {
-                return request.respond(Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
+                return request.respond(
+                    Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
             }
             let results = message.topics.map { Self.result(for: $0, metadata) { result.partitions[$0] ?? .unknownTopicOrPartition } }
             request.respond(Response.with { $0.topics = results })

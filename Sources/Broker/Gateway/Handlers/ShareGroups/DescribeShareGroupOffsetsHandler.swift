@@ -30,7 +30,8 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
 
     private typealias Response = DescribeShareGroupOffsetsResponse
 
-    static func admit(_ message: inout DescribeShareGroupOffsetsRequest, for access: Access) -> Admission<DescribeShareGroupOffsetsResponse> {
+    static func admit(_ message: inout DescribeShareGroupOffsetsRequest, for access: Access) -> Admission<DescribeShareGroupOffsetsResponse>
+    {
         // `describe` authorizes the topics.
         .without(access.withhold(from: &message.groups, .describe, on: .group, name: \.groupId)) { response, withheld in
             response.groups += withheld.map { failure($0.groupId, .groupAuthorizationFailed) }
@@ -65,7 +66,9 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
         let (metadata, access, ownIDs) = (cluster.metadata, accessControl.access(of: request), Set(own.map(\.id)))
         let wanted: [(name: String, partitions: [Int32])] =
             asked.topics?.map { ($0.topic, $0.partitions) }
-            ?? own.filter { metadata.topicNames[$0.id] != nil && access.shows(.topic, $0.name) }.map { ($0.name, Array(0..<$0.partitionCount)) }
+            ?? own.filter { metadata.topicNames[$0.id] != nil && access.shows(.topic, $0.name) }.map {
+                ($0.name, Array(0..<$0.partitionCount))
+            }
         let count = wanted.reduce(0) { $0 + $1.partitions.count }
         guard request.context.take(work: wanted.count + count) else { return done(Self.tooLarge(asked.groupId)) }
         let ranges = asked.includeDelivery ? min(max(0, asked.unfinishedMax), Int32(max(1, Self.rangesMax / max(1, count)))) : 0
