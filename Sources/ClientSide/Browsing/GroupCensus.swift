@@ -7,7 +7,7 @@ package struct GroupCensus: Sendable {
     package struct Group: Sendable, Encodable {
         package var name: String
         package var state: String
-        /// `classic` or `consumer`; empty if the node is too old to report it.
+        /// `classic`, `consumer` or `share`; empty if the node is too old to report it.
         package var type: String
         package var coordinator: Int32
         /// The topics that the group has committed offsets of, or that are assigned to it; nil if its offsets could not be fetched.
@@ -109,7 +109,7 @@ package struct GroupCensus: Sendable {
         let order = groups.indices.sorted { groups[$0].lag ?? 0 > groups[$1].lag ?? 0 }
         guard let measured = await ages?.measure(order.map { backlogs[$0] }, client) else { return }
         self.ages = measured
-        for index in groups.indices {
+        for index in groups.indices where groups[index].type != "share" {
             guard let (age, isPartial) = measured.oldest(of: backlogs[index]) else { continue }
             (groups[index].ageMs, groups[index].ageIsPartial) = (age, isPartial ? true : nil)
         }
@@ -124,7 +124,7 @@ package struct GroupCensus: Sendable {
         let assigned = await describe(
             groups.indices.filter { committed[$0] != nil && (describingAll || groups[$0].state != "Empty") }, client)
         var offsets: [[String: [(partition: Int32, committed: Int64?)]]] = Array(repeating: [:], count: groups.count)
-        for case (let index, let topics?) in committed.enumerated() {
+        for case (let index, let topics?) in committed.enumerated() where groups[index].type != "share" {
             var open = assigned[index] ?? []
             for topic in topics {
                 for partition in topic.partitions where partition.committedOffset >= 0 {
@@ -158,7 +158,28 @@ package struct GroupCensus: Sendable {
             groups[index].lagIsEstimate = backlogs.contains(where: \.isEstimate) ? true : nil
             all[index] = backlogs
         }
+        await measureQueues(groups.indices.filter { groups[$0].type == "share" && committed[$0] != nil }, in: only, client)
         return all
+    }
+
+    /// The server reports the lag and the age of a share group.
+    private mutating func measureQueues(_ indices: [Int], in only: String?, _ client: KafkaClient) async {
+        var unresponsive: Set<Int32> = []
+        for index in indices where !unresponsive.contains(groups[index].coordinator) {
+            if groups[index].state == "Empty" { groups[index].members = 0 }
+            do throws(KafkaClientError) {
+                let all = try await ShareGroupAdmin(client, group: groups[index].name).partitions()
+                let counted = all.filter { only == nil || $0.topic == only }
+                offsetCount += counted.count
+                groups[index].topics = Set(all.map(\.topic)).sorted()
+                if let outage = counted.outage { throw .invalid(outage) }
+                groups[index].topicLags = Dictionary(grouping: counted, by: \.topic).compactMapValues(\.lag)
+                (groups[index].lag, groups[index].ageMs) = (counted.lag, counted.ageMs)
+            } catch {
+                problems.insert("the lag of some share groups is unknown: \(error)")
+                if error.isRetriable { unresponsive.insert(groups[index].coordinator) }
+            }
+        }
     }
 
     /// Updates the state and the member count of some groups.

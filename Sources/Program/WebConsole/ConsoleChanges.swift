@@ -37,6 +37,7 @@ enum ConsoleChanges {
             case "resend": ResendRecord.self
             case "reset-offsets": CommitPlan.self
             case "rewind-offsets": RewindChange.self
+            case "redrive": RedriveChange.self
             case "delete-group": DeleteGroup.self
             case "abort-transaction": AbortTransaction.self
             case "delete-records": RecordDeletionChange.self
@@ -135,8 +136,10 @@ enum ConsoleChanges {
         var plan: [PlannedOffset]
 
         func make(_ client: KafkaClient) async throws -> String {
-            try GroupMessages.requireNoMembers(try await client.existingGroup(group), to: "resetting offsets")
-            let committed = try await client.committedOffsets(of: group)
+            let description = try await client.existingGroup(group)
+            try GroupMessages.requireNoMembers(description, to: "resetting offsets")
+            let positions = try GroupPositions(of: description, client)
+            let committed = try await positions.current()
             var offsets: [TopicPartition: GroupOffset] = [:]
             for planned in plan {
                 let place = TopicPartition(planned.topic, planned.partition)
@@ -147,7 +150,7 @@ enum ConsoleChanges {
                 }
                 offsets[place] = GroupOffset(offset: planned.new)
             }
-            try await client.commitOffsets(offsets, of: group)
+            try await positions.move(to: offsets)
             return "reset \(offsets.count == 1 ? "an offset" : "\(offsets.count) offsets") of group \(group)"
         }
     }

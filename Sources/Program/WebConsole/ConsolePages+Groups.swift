@@ -74,8 +74,9 @@ extension ConsolePages {
         var notes: [String]
     }
 
-    func group() async throws -> GroupPage {
+    func group() async throws -> any Encodable {
         let group = try await client.existingGroup(query.text("name"))
+        if group.isShare { return try await QueuePage(group, self) }
         var notes = UnmatchedSubscription.all(of: group).prefix(10).map(\.text)
         let lags = await part("lag is not known", &notes) { try await GroupLag(of: group, ages: await guest.viewer.recordAges, client) }
         if let outage = lags?.outage { notes.append("the lag is incomplete: \(outage)") }
@@ -118,7 +119,7 @@ extension ConsolePages {
             }
         let group = try await client.existingGroup(query.text("name"))
         try GroupMessages.requireNoMembers(group, to: "resetting offsets")
-        let committed = try await client.committedOffsets(of: group.id)
+        let committed = try await GroupPositions(of: group, client).current()
         var places = committed.keys.sorted()
         if let topic = query["topic"] { places = try await ConsoleQuery.selection(topic).places(client) }
         if places.isEmpty { throw ConsoleProblem(.badRequest, "group \(group.id) has no committed offsets: name a topic") }

@@ -18,6 +18,7 @@ struct ConsolePages: Sendable {
         case "records": try await records()
         case "groups": try await groups()
         case "group": try await group()
+        case "redrive-preview": try await RedriveChange.preview(query, client)
         case "reset-preview": try await resetPreview()
         case "offset-history": try await offsetHistory()
         case "past-lag": try await pastLag()

@@ -50,6 +50,11 @@ def test_the_recipes_copy_a_record_and_a_tombstone_and_find_the_node_healthy(tmp
     assert {"copied k1 2", "copied k1 -1", "all is well"} <= set(printed_lines("tools.md and monitoring.md", blocks, tmp_path))
 
 
+def test_the_queue_page_rejects_a_record_and_redrives_it(tmp_path: pathlib.Path) -> None:
+    start = Block(0, "martlet serve >log 2>&1 &\nuntil martlet health; do sleep 0.2; done\n")
+    assert printed_lines("queues.md", [start, *blocks_of("docs/start/queues.md")], tmp_path).count("welcome, Ann") == 2
+
+
 def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:
     transcript = run_blocks([Block(3, "echo before\nmartlet health | cat\n"), Block(9, "echo after\n")], tmp_path)
     assert transcript.status == 1

@@ -590,3 +590,25 @@ def test_open_pages_follow_the_death_and_return_of_nodes(page: Page, cluster: Cl
     cluster.start()
     expect(group.get_by_role("heading", name="Log in")).to_be_visible()
     expect(page.get_by_role("heading", name="Log in")).to_be_visible()
+
+
+def test_a_share_group_shows_its_unfinished_records_and_redrives_dead_letters(page: Page, cluster: Cluster) -> None:
+    run, name = cluster.nodes[0].martlet, fresh("mailers")
+    run("topics", "create", name, "--partitions", "1")
+    run("produce", name, "-K:", stdin="ann:1\nbob:2\ncem:3\n")
+    run("groups", "configure", name, "--dead-letter-topic", f"dlq.{name}", "--config", "share.retry.backoff.ms=10m")
+    run("groups", "reset-offsets", name, "--share", "--topic", name, "--to-earliest", "--execute")
+    run("consume", name, "--share-group", name, "--max", "1", "--acknowledge", "release")
+    run("consume", name, "--share-group", name, "--max", "2", "--acknowledge", "reject")
+    visit(page, cluster, "groups", search=name)
+    rows(page, "Groups").filter(has_text="share").get_by_role("link", name=name).first.click()
+    expect(rows(page, "Unfinished records")).to_have_text([re.compile("Waiting for a retry")])
+    check_access(page, "queue")
+    press(page, "Redrive dead letters")
+    page.get_by_label("Key", exact=True).fill("cem")
+    press(page, "Preview")
+    press(page, "Redrive 1 record")
+    expect(rows(page, "Unfinished records")).to_have_count(2)
+    assert run("consume", name, "--share-group", name, "--max", "1") == "3\n"
+    run("groups", "delete", name)
+    run("topics", "delete", name, f"dlq.{name}", "--yes")

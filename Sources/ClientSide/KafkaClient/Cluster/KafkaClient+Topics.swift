@@ -86,7 +86,7 @@ extension KafkaClient {
         try await alterConfigs(ConfigResource.node, node.map(String.init) ?? "", about: about, changes, at: target)
     }
 
-    private func alterConfigs(
+    func alterConfigs(
         _ type: Int8, _ name: String, about: String, _ changes: [ConfigChange], at target: Target = .controller
     ) async throws(KafkaClientError) {
         let request = IncrementalAlterConfigsRequest.with { request in
@@ -131,7 +131,7 @@ extension KafkaClient {
         return try await configs(ConfigResource.node, "\(node)", about: "node \(node)", at: .node(node))
     }
 
-    private func configs(
+    func configs(
         _ type: Int8, _ name: String, about: String, at target: Target
     ) async throws(KafkaClientError) -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {
         let request = DescribeConfigsRequest.with { request in
@@ -213,4 +213,5 @@ extension KafkaClient {
 enum ConfigResource {
     static let topic: Int8 = 2
     static let node: Int8 = 4
+    static let group: Int8 = 32
 }

@@ -60,9 +60,9 @@ public actor KafkaClient {
     }
 
     /// A client of the same cluster with its own connections. A node responds in order, so a waiting request blocks later ones.
-    nonisolated func sibling(retryTimeout: Duration) -> KafkaClient {
+    nonisolated func sibling(retryTimeout: Duration, requestTimeout: Duration? = nil) -> KafkaClient {
         var options = options
-        options.retryTimeout = retryTimeout
+        (options.retryTimeout, options.requestTimeout) = (retryTimeout, requestTimeout ?? options.requestTimeout)
         let (sibling, known) = (KafkaClient(bootstrap: bootstrap, options: options, group: group), suspects.withLock { $0 })
         sibling.suspects.withLock { $0 = known }
         return sibling

@@ -1,8 +1,7 @@
 import KafkaMessages
 import KafkaProtocol
 
-/// Describes the groups of one coordinator. Classic groups and groups of the consumer protocol (KIP-848) each have their own request, and
-/// a name does not reveal which a group is.
+/// Describes the groups of one coordinator. Each type of group has its own request, and a name does not reveal the type.
 struct GroupDescriber {
     let client: KafkaClient
     let coordinator: Int32
@@ -23,6 +22,7 @@ struct GroupDescriber {
             // A group that became classic between the two requests is in neither response.
             found.merge(try await describeClassic(undecided.filter { found[$0] == nil })) { earlier, _ in earlier }
         }
+        for group in try await describeShare(names.filter { found[$0] == nil }) { found[group.id] = group }
         return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: coordinator) }
     }
 
@@ -35,6 +35,19 @@ struct GroupDescriber {
             if group.errorCode == .groupIdNotFound || (group.errorCode.isNone && group.groupState == "Dead") { continue }
             try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
             found[group.groupId] = GroupDescription(group, coordinator: coordinator)
+        }
+        return found
+    }
+
+    private func describeShare(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {
+        guard let first = names.first, try await client.version(of: ShareGroupDescribeRequest.self, at: .coordinator(first)) != nil else {
+            return []
+        }
+        var found: [GroupDescription] = []
+        for group in try await client.send(ShareGroupDescribeRequest.with { $0.groupIds = names }, to: .coordinator(first)).groups {
+            if group.errorCode == .groupIdNotFound || group.errorCode == .unsupportedVersion { continue }
+            try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
+            found.append(GroupDescription(group, coordinator: coordinator))
         }
         return found
     }

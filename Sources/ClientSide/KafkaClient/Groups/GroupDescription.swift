@@ -56,7 +56,7 @@ public struct GroupDescription: Sendable {
     public var id: String
     /// `Dead` if there is no such group.
     public var state: String
-    /// `classic` or `consumer` (KIP-848).
+    /// `classic`, `consumer` (KIP-848) or `share` (KIP-932).
     public var type: String
     public var protocolType: String
     /// The assignor of a consumer group, or the selected protocol of another kind of group. Empty if there is none.
@@ -73,6 +73,7 @@ public struct GroupDescription: Sendable {
     public var rebalances: [DescribeGroupsResponse.Rebalance]?
 
     public var exists: Bool { state != "Dead" }
+    package var isShare: Bool { type == "share" }
 
     /// The current owner of each partition. If a faulty assignor gave a partition to several members, the last of them is shown.
     public var owners: [TopicPartition: Member] {
@@ -121,6 +122,21 @@ public struct GroupDescription: Sendable {
             )
             member.expression = described.subscribedTopicRegex.flatMap { $0.isEmpty ? nil : $0 }
             member.type = [0: "classic", 1: "consumer"][described.memberType]
+            return member
+        }.sorted { $0.id < $1.id }
+    }
+
+    init(_ group: ShareGroupDescribeResponse.Group, coordinator: Int32) {
+        self.init(missing: group.groupId, coordinator: coordinator)
+        (state, type, protocolType, assignor) = (group.groupState, "share", "share", group.assignor)
+        (generation, assignmentEpoch) = (group.groupEpoch, group.assignmentEpoch)
+        members = group.members.map { described in
+            let assigned = described.assignment.topicPartitions.flatMap { topic in topic.partitions.map { TopicPartition(topic.topic, $0) }
+            }
+            var member = Member(
+                id: described.memberId, clientID: described.clientId, host: described.clientHost,
+                topics: described.subscribedTopicNames.sorted(), assigned: assigned.sorted())
+            (member.epoch, member.rack) = (described.memberEpoch, described.rackId)
             return member
         }.sorted { $0.id < $1.id }
     }

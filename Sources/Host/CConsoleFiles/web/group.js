@@ -8,6 +8,7 @@ import { stateBadge } from "./groups.js";
 import { record } from "./history.js";
 import { lagChart, loadPastLag } from "./offset-history.js";
 import { lagAge, lagCount, lagMark, lagNotes, picture } from "./picture.js";
+import { queueView } from "./queue.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
 import { ask, badge, button, card, changes, heading, link, muted, named, notice, wholeList } from "./widgets.js";
@@ -71,14 +72,15 @@ function offsets({ partitions }) {
   ];
 }
 
-/** @param {GroupPage} group @param {Fields} query */
+/** @param {GroupPage | QueuePage} group @param {Fields} query */
 export function note(group, query) {
   record(`lag ${query.name}`, group.lag);
-  loadPastLag(query);
+  if (group.type !== "share") loadPastLag(query);
 }
 
-/** @param {GroupPage} group @param {Fields} query @param {Welcome} welcome */
+/** @param {GroupPage | QueuePage} group @param {Fields} query @param {Welcome} welcome */
 export function view(group, { name }, welcome) {
+  if (group.type === "share") return queueView(group, name, welcome);
   const facts = [
     counted(group.members.length, "member"),
     group.type === "consumer" && "consumer protocol",

@@ -58,16 +58,18 @@ export function askWithPreview(title, { fields, load, describe, verb, apply }) {
   show();
 }
 
-/** @param {string} name @param {GroupPage} group */
+/** @param {string} name @param {GroupPage | QueuePage} group */
 export function resetOffsets(name, group) {
   const topics = [...new Set(group.partitions.map((row) => row.topic))];
+  const offered = Object.fromEntries(Object.entries(targets).filter(([key]) => key !== "commit" || group.type !== "share"));
   let target = "earliest";
   askWithPreview("Reset offsets", {
     fields() {
       const amount = amounts[target];
       return [
         group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
-        select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, targets),
+        group.type === "share" && notice("warn", "A reset forgets which records are acknowledged or have failed. It cannot be undone."),
+        select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, offered),
         amount && field(amount[0], { name: "at", required: true, ...amount[1] }),
         field("Topic, or topic:0,1 for some of its partitions", { name: "topic", list: "topics", placeholder: "all partitions with committed offsets" }),
         h("datalist", { id: "topics" }, topics.map((value) => h("option", { value }))),

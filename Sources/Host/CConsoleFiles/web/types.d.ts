@@ -90,9 +90,17 @@ interface Rebalance {
   syncMilliseconds?: number; members: number; waitsFor?: string[];
 }
 interface GroupPage extends Lag {
-  state: string; type: string; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
+  state: string; type: "classic" | "consumer"; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
   partitions: PartitionLag[]; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
 }
+interface UnfinishedRange { firstOffset: number; lastOffset: number; state: string; deliveryCount: number; member?: string; dueAtMs?: number; blockedBy?: number }
+interface QueuePartition extends Place, Lag {
+  startOffset?: number; acquired: number; waiting: number; failed: number; deadLetterError?: string; unfinished?: UnfinishedRange[]; error?: string;
+}
+interface QueuePage extends Lag {
+  state: string; type: "share"; coordinator: number; members: Member[]; partitions: QueuePartition[]; settings?: Fields; may: string[];
+}
+interface RedriveTally { deadLetterTopic: string; redriven: number; unfinished: number; notFailed: number; expired: number; rejected: number; hasMore: boolean }
 interface PlannedOffset extends Place { committed?: number; new: number; note?: string }
 interface HistoryEntry { id: number; kind: string; isEvent: boolean; atMs: number; summary: string; author?: string }
 interface OffsetHistoryPage { entries: HistoryEntry[]; paging: Paging; retentionMs: number; hasOffsets: boolean }

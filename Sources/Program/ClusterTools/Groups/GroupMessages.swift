@@ -14,6 +14,17 @@ package enum GroupMessages {
         throw .refused(.groupIdNotFound, about: "group \(group.id)", detail: "there is no such group; \(listAdvice)")
     }
 
+    package static func requireShare(_ group: GroupDescription) throws(KafkaClientError) {
+        if !group.isShare { throw .invalid("group \(group.id) is a \(group.type) group, not a share group") }
+    }
+
+    /// - Parameter what: an action that share groups do not support.
+    package static func requireNoShare(_ group: GroupDescription, for what: String) throws(KafkaClientError) {
+        if group.isShare {
+            throw .invalid("\(what) is not available for share group \(group.id); `martlet groups describe` shows its state")
+        }
+    }
+
     /// Describes a group that a user has named.
     /// - Throws: the error of ``notFound(_:_:)`` if the group does not exist.
     package static func existing(_ name: String, _ client: KafkaClient) async throws(KafkaClientError) -> GroupDescription {

@@ -8,11 +8,17 @@ package struct OffsetDeletion {
     package let group: String
     /// Each new offset is ``OffsetRewind/noOffset``.
     package let plan: [PlannedOffset]
+    package let isShare: Bool
 
     /// - Throws: if the group does not exist, has no offsets of one of the topics, or has members that consume one of them.
     package init(of group: String, topics: [TopicSelection], _ client: KafkaClient) async throws(KafkaClientError) {
         self.group = group
         let description = try await GroupMessages.existing(group, client)
+        isShare = description.isShare
+        if isShare {
+            plan = try await Self.plan(ofShareGroup: description, topics: topics, client)
+            return
+        }
         for topic in topics.map(\.topic) {
             let readers = description.members.filter { member in
                 member.topics?.contains(topic) == true || ((member.assigned ?? []) + (member.target ?? [])).contains { $0.topic == topic }
@@ -28,7 +34,21 @@ package struct OffsetDeletion {
         }
     }
 
+    private static func plan(
+        ofShareGroup group: GroupDescription, topics: [TopicSelection], _ client: KafkaClient
+    ) async throws(KafkaClientError) -> [PlannedOffset] {
+        try GroupMessages.requireNoMembers(group, to: "deleting offsets")
+        guard topics.allSatisfy({ $0.partitions == nil }) else {
+            throw .invalid("a share group's offsets can be deleted only for whole topics")
+        }
+        let names = Set(topics.map(\.topic))
+        let rows = try await ShareGroupAdmin(client, group: group.id).partitions().filter { names.contains($0.topic) }
+        if let missing = names.subtracting(rows.map(\.topic)).min() { throw .invalid("group \(group.id) has no offsets of \(missing)") }
+        return rows.map { PlannedOffset(topic: $0.topic, partition: $0.partition, committed: $0.startOffset, new: OffsetRewind.noOffset) }
+    }
+
     package func apply(_ client: KafkaClient) async throws(KafkaClientError) {
+        if isShare { return try await ShareGroupAdmin(client, group: group).deleteOffsets(of: Set(plan.map(\.topic)).sorted()) }
         try await Self.delete(plan.map { TopicPartition($0.topic, $0.partition) }, of: group, client)
     }
 

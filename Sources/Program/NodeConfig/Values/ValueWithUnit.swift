@@ -17,7 +17,9 @@ package enum ValueWithUnit {
 
     /// The value as a number in the setting's own unit. A value without a unit, and that of any other setting, is returned unchanged.
     package static func plain(_ value: String, of key: String) throws(ConfigurationError) -> String {
-        guard let unit = (TopicConfigs.definition(key)?.config ?? BrokerConfigs.definition(key))?.unit, value.contains(where: \.isLetter)
+        let ofGroup: ConfigUnit? = key.hasSuffix(".ms") && ["share.", "consumer."].contains(where: key.hasPrefix) ? .milliseconds : nil
+        guard let unit = (TopicConfigs.definition(key)?.config ?? BrokerConfigs.definition(key))?.unit ?? ofGroup,
+            value.contains(where: \.isLetter)
         else { return value }
         let divisor: Int64 =
             switch unit {

@@ -7,11 +7,11 @@ enum ConfigsScript: KafkaScript {
     static let name = "kafka-configs"
     static let options = """
         bootstrap-server= command-config= describe alter all entity-type= entity-name= entity-default add-config= add-config-file=
-        delete-config= topic= broker= broker-defaults user= user-defaults client= client-defaults ip= ip-defaults
+        delete-config= topic= broker= broker-defaults user= user-defaults client= client-defaults ip= ip-defaults group=
         """
 
     struct Entity: Equatable {
-        enum Kind: String, CaseIterable { case topic, broker, user, client, ip }
+        enum Kind: String, CaseIterable { case topic, broker, user, client, ip, group }
 
         var kind: Kind
         /// Empty for the default entity; nil for all entities of the kind.
@@ -30,6 +30,8 @@ enum ConfigsScript: KafkaScript {
         try await ScriptConnection(arguments).withClient { client in
             switch (kind, alters) {
             case (.topic, false), (.broker, false): return try await describe(entities[0], all: arguments.has("all"), client)
+            case (.group, false): return try await describeGroups(named: entities[0].name, all: arguments.has("all"), client)
+            case (.group, true): try await GroupConfigAdmin(client, group: name).alter(changes)
             case (_, false): return try await ScriptClientConfigs(entities: entities, client: client).describe()
             case (.topic, true): try await client.alterTopicConfigs(name, changes)
             // Any node accepts this, and the advertised address may be the very thing to correct.
@@ -49,7 +51,7 @@ enum ConfigsScript: KafkaScript {
         var names = arguments.given.filter { ["entity-name", "entity-default"].contains($0.name) }.map(\.value)[...]
         var entities = try arguments.values("entity-type").map { type in
             guard let kind = Entity.Kind.allCases.first(where: { "\($0)s" == type }) else {
-                throw ScriptError.usage("The entity type \(type) is not supported: use topics, brokers, users, clients or ips")
+                throw ScriptError.usage("The entity type \(type) is not supported: use topics, brokers, users, clients, ips or groups")
             }
             return Entity(kind: kind, name: names.popFirst())
         }
@@ -59,7 +61,9 @@ enum ConfigsScript: KafkaScript {
         guard names.isEmpty, entities.count == 1 || (entities.count == 2 && Set(entities.map(\.kind)) == [.user, .client]) else {
             throw ScriptError.usage("Specify one entity, or a user and a client")
         }
-        if entities[0] == Entity(kind: .topic, name: "") { throw ScriptError.usage("--entity-default does not apply to topics") }
+        if [.topic, .group].contains(entities[0].kind), entities[0].name == "" {
+            throw ScriptError.usage("--entity-default does not apply to \(entities[0].kind)s")
+        }
         return entities
     }
 
@@ -94,6 +98,17 @@ enum ConfigsScript: KafkaScript {
                 Console.line(
                     "  \(config.name)=\(config.value ?? "null") sensitive=\(config.isSensitive) synonyms={\(synonyms.joined(separator: ", "))}"
                 )
+            }
+        }
+    }
+
+    private static func describeGroups(named name: String?, all: Bool, _ client: KafkaClient) async throws {
+        let names = if let name { [name] } else { try await client.listGroups().map(\.id) }
+        for group in names {
+            Console.line("\(all ? "All" : "Dynamic") configs for group \(group) are:")
+            for config in try await GroupConfigAdmin(client, group: group).all() {
+                let (pair, isOwn) = ("\(config.name)=\(config.value ?? "null")", config.configSource == GroupConfigAdmin.ownSource)
+                if all || isOwn { Console.line("  \(pair) sensitive=false synonyms={\(isOwn ? "DYNAMIC_GROUP_CONFIG:\(pair)" : "")}") }
             }
         }
     }

@@ -38,6 +38,7 @@ enum ConsumerGroupsScript: KafkaScript {
             default:
                 let view = try arguments.choice(["offsets", "members", "state"], default: "offsets")
                 for group in try await client.describeGroups(groups) {
+                    try GroupMessages.requireNoShare(group, for: name)
                     try await ScriptGroupTables(group: group, isVerbose: arguments.has("verbose"), client: client).print(view)
                 }
             }

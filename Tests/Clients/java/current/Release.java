@@ -2,12 +2,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
@@ -86,6 +88,21 @@ final class Release {
                         "partitions", member.assignment().topicPartitions().size(),
                         "target", member.targetAssignment().map(target -> target.topicPartitions().size()).orElse(-1))).collect(Collectors.toList()));
             }
+            case "share-members":
+                return admin.describeShareGroups(List.of(group)).all().get().get(group).members().stream()
+                    .map(member -> member.clientId() + " " + member.assignment().topicPartitions()).collect(Collectors.toList());
+            case "share-offsets": {
+                Map<String, Object> found = new TreeMap<>();
+                admin.listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec())).all().get().get(group)
+                    .forEach((at, offset) -> found.put(at.toString(), List.of(offset.startOffset(), offset.lag().orElseThrow())));
+                return found;
+            }
+            case "alter-share-offset":
+                return admin.alterShareGroupOffsets(group, Map.of(Calls.partition(with), (Long) with.get("offset"))).all().get();
+            case "delete-share-offsets":
+                return admin.deleteShareGroupOffsets(group, Set.of(topic)).all().get();
+            case "delete-share-group":
+                return admin.deleteShareGroups(List.of(group)).all().get();
             case "features": {
                 Map<String, Object> found = new HashMap<>();
                 admin.describeFeatures().featureMetadata().get().finalizedFeatures().forEach((key, range) -> found.put(key, range.maxVersionLevel()));

@@ -10,7 +10,8 @@ struct DeleteGroups: AsyncParsableCommand {
         discussion: """
             On a Martlet cluster, `martlet groups undo-reset` brings the offsets back while the group's offset history is \
             retained. If the history has no room for them, the command warns and prints them. With other servers, first save them \
-            with `martlet groups export`. On a terminal the command asks for confirmation, unless you give --yes.
+            with `martlet groups export`. On a terminal the command asks for confirmation, unless you give --yes. \
+            The deletion of a share group cannot be undone.
 
             EXAMPLES
               martlet groups delete old-app
@@ -41,6 +42,7 @@ struct DeleteGroups: AsyncParsableCommand {
             let groups = try await client.describeGroups(names)
             for group in groups {
                 if !ifExists { try GroupMessages.requireExists(group) }
+                if group.isShare { try GroupMessages.requireNoMembers(group, to: "deleting a share group") }
                 if !force, !group.members.isEmpty {
                     throw KafkaClientError.refused(
                         .nonEmptyGroup, about: "group \(group.id)",

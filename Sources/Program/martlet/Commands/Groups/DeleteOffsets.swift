@@ -35,6 +35,7 @@ struct DeleteOffsets: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let deletion = try await OffsetDeletion(of: group, topics: topics, client)
+            if deletion.isShare { Console.note(GroupPositions.shareWarning) }
             if let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if execute { try await deletion.apply(client) }
             switch output {

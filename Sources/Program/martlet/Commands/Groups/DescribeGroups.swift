@@ -16,6 +16,8 @@ struct DescribeGroups: AsyncParsableCommand {
             target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for. \
             Subscriptions that match no topic are listed after the members.
 
+            For a share group, LAG and AGE cover all unfinished records. `martlet groups unfinished` explains the other columns.
+
             EXAMPLES
               martlet groups describe orders-app
               martlet groups describe orders-app payments-app --output json
@@ -98,6 +100,12 @@ struct DescribeGroups: AsyncParsableCommand {
             var outages: [String] = []
             for group in try await client.describeGroups(names) {
                 guard group.exists else { throw await GroupMessages.notFound(group.id, client) }
+                if group.isShare {
+                    let queue = try await ShareGroupDescription(group, withMembers: !offsetsOnly, withOffsets: !membersOnly, client)
+                    if output == .json { try Console.json(queue) } else { queue.show() }
+                    if let outage = queue.partitions?.outage { outages.append("the lag of \(group.id) is incomplete: \(outage)") }
+                    continue
+                }
                 let lags = membersOnly ? nil : try await GroupLag(of: group, ages: ages, client)
                 if age, let failure = lags?.ages.failure { throw failure }
                 let ends = (lags?.partitions ?? []).compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }

@@ -47,6 +47,7 @@ struct ExplainGroup: AsyncParsableCommand {
         try await cluster.withClient { client in
             guard let group = try await client.describeGroups([name], explaining: true).first else { return }
             try GroupMessages.requireExists(group)
+            try GroupMessages.requireNoShare(group, for: "a rebalance history")
             guard let all = RebalanceSummary.stories(of: group) else {
                 throw KafkaClientError.invalid(
                     "node \(group.coordinator), the coordinator of group \(name), does not report why its groups rebalance: only Martlet does"

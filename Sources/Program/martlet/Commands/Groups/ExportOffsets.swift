@@ -29,8 +29,13 @@ struct ExportOffsets: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            if !all { for group in try await client.describeGroups(names) { try GroupMessages.requireExists(group) } }
-            let groups = all ? try await client.listGroups().map(\.id) : names
+            for group in all ? [] : try await client.describeGroups(names) {
+                try GroupMessages.requireExists(group)
+                try GroupMessages.requireNoShare(group, for: "an export")
+            }
+            let listed = all ? try await client.listGroups() : []
+            if listed.contains(where: { $0.type == "share" }) { Console.note("share groups have no committed offsets, and are left out") }
+            let groups = all ? listed.map(\.id) : names
             let clusterID = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.clusterID
             var lines = OutputBuffer()
             defer { lines.flush() }

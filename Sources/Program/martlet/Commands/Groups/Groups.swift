@@ -2,9 +2,10 @@ import ArgumentParser
 
 struct Groups: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Inspect consumer groups, explain their rebalances, and reset, copy, delete, export or import their offsets.",
+        abstract: "Inspect and configure consumer groups and share groups, change their offsets, and redrive dead letters.",
         discussion: """
-            All subcommands except `explain`, `history` and `undo-reset` work with any server that speaks the Kafka protocol.
+            All subcommands except `explain`, `history`, `undo-reset`, `unfinished` and `redrive` work with any server that \
+            speaks the Kafka protocol.
 
             EXAMPLES
               martlet groups list --lag
@@ -21,6 +22,7 @@ struct Groups: ParsableCommand {
             """,
         subcommands: [
             ListGroups.self, DescribeGroups.self, ExplainGroup.self, DeleteGroups.self, ResetOffsets.self, DeleteOffsets.self,
-            ShowOffsetHistory.self, UndoReset.self, ExportOffsets.self, ImportOffsets.self,
+            ShowOffsetHistory.self, UndoReset.self, ExportOffsets.self, ImportOffsets.self, ConfigureGroup.self, ListUnfinished.self,
+            RedriveGroup.self,
         ], aliases: ["group"])
 }

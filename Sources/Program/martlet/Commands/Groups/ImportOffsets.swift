@@ -41,6 +41,7 @@ struct ImportOffsets: AsyncParsableCommand {
         let groups = try Self.groups(in: try OffsetLine.readFile(file, note: Console.note), named: group)
         try await cluster.withClient { client in
             for description in try await client.describeGroups(groups.map(\.name)) {
+                try GroupMessages.requireNoShare(description, for: "an import")
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")
             }
             // Plan all groups first, so that an error in a later one leaves the earlier ones unchanged.

@@ -67,6 +67,7 @@ struct ResetOffsets: AsyncParsableCommand {
     var toGroup: String?
 
     @Flag(inversion: .prefixedNo, help: "If the group does not exist: create it without asking, or fail.") var create: Bool?
+    @Flag(help: "If the group does not exist, create a share group.") var share = false
 
     @Flag(help: "Apply the changes.") var execute = false
 
@@ -94,6 +95,7 @@ struct ResetOffsets: AsyncParsableCommand {
         }
         if fromFile != nil || !topics.isEmpty, allTopics { throw ValidationError("--all-topics excludes --topic and --from-file") }
         if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file already names the topics: omit --topic") }
+        if share, toCommitOf != nil { throw ValidationError("--share and --to-commit-of exclude each other") }
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         if let toOffset, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
         for case (let flag, let time?) in [("--to-datetime", toDatetime), ("--to-commit-of", toCommitOf)] {
@@ -113,7 +115,9 @@ struct ResetOffsets: AsyncParsableCommand {
             try GroupMessages.requireNoMembers(description, to: "resetting offsets")
             // These two start from the group's offsets, so they cannot be meant for a new group.
             let creation = try await GroupCreation(of: description, create: allTopics || shiftBy != nil ? false : create, client)
-            let committed = try await client.committedOffsets(of: group)
+            let positions = try GroupPositions(of: description, asShare: share, client)
+            let committed = try await positions.current()
+            if description.isShare { Console.note(GroupPositions.shareWarning) }
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
@@ -125,7 +129,7 @@ struct ResetOffsets: AsyncParsableCommand {
             if execute {
                 try creation?.confirm()
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
-                try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group)
+                try await positions.move(to: Dictionary(offsets) { first, _ in first })
             }
             try report(plan, creation)
         }
@@ -135,12 +139,15 @@ struct ResetOffsets: AsyncParsableCommand {
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
             let copy = try await OffsetCopy(from: source, to: group, topics: topics, client)
+            let positions = try GroupPositions(of: description, asShare: share, client)
+            if description.isShare { Console.note(GroupPositions.shareWarning) }
             try GroupMessages.requireNoMembers(description, to: "copying offsets")
             let creation = try await GroupCreation(of: description, create: create, client)
             if creation == nil, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if execute {
                 try creation?.confirm()
-                try await copy.apply(client)
+                let offsets = Dictionary(copy.plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }) { $1 }
+                if positions.isShare { try await positions.move(to: offsets) } else { try await copy.apply(client) }
             }
             if !copy.kept.isEmpty { Console.note("group \(source.plain()) has no offset of \(copy.kept.abridged): left unchanged") }
             try report(copy.plan, creation)
@@ -154,6 +161,7 @@ struct ResetOffsets: AsyncParsableCommand {
         }
         try await cluster.withClient { client in
             for description in try await client.describeGroups([group]) {
+                try GroupMessages.requireNoShare(description, for: "the offset history")
                 try GroupMessages.requireNoMembers(description, to: "resetting offsets")
                 if create == false, !description.exists { throw await GroupMessages.notFound(group, client) }
             }

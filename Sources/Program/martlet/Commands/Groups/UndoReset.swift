@@ -51,6 +51,7 @@ struct UndoReset: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             for description in try await client.describeGroups([group]) {
+                try GroupMessages.requireNoShare(description, for: "the offset history")
                 try GroupMessages.requireNoMembers(description, to: "undoing a reset")
             }
             let timeline = try await OffsetTimeline(ofKnown: group, client)

@@ -24,6 +24,7 @@ struct Consume: AsyncParsableCommand {
               martlet consume orders payments --from -1h --until -30m --format '%t %d{iso} %k %v\\n'
               martlet consume orders --schema-registry http://localhost:8081 --output text
               martlet consume --regex 'orders-.*' --group audit --isolation read_committed
+              martlet consume mail --share-group mailers --follow
             """)
 
     enum Output: String, ExpressibleByArgument, CaseIterable {
@@ -84,6 +85,10 @@ struct Consume: AsyncParsableCommand {
         name: [.customShort("g"), .long],
         help: "Read as a member of this consumer group, and commit what was printed. --from applies where no offset is committed.")
     var group: String?
+    @Option(help: ArgumentHelp("Read as a worker of this share group, until it has no record to deliver.", valueName: "group"))
+    var shareGroup: String?
+    @Option(help: ArgumentHelp("How --share-group acknowledges what was printed. Default: accept.", valueName: "type"))
+    var acknowledge: ShareReader.Outcome?
 
     @Option(
         name: [.long, .customLong("isolation-level")],
@@ -124,6 +129,7 @@ struct Consume: AsyncParsableCommand {
         if let max = max ?? count, max < 1 { throw ValidationError("--max \(max): expected 1 or more") }
         let (window, choice) = (try window(), try choice())
         _ = try layout()
+        try checkShareGroup(window, choice)
         if follow, window.until != nil || stopsAtEnd { throw ValidationError("--follow excludes --until and -e") }
         if let last {
             guard (1...LastRecords.countMax).contains(last) else {
@@ -135,6 +141,21 @@ struct Consume: AsyncParsableCommand {
         guard groupID != nil else { return }
         if choice.namesPartitions { throw ValidationError("--group excludes --partition: the group assigns the partitions") }
         _ = try window.groupStart()
+    }
+
+    private func checkShareGroup(_ window: ReadBounds, _ choice: TopicChoice) throws {
+        guard shareGroup != nil else {
+            if acknowledge != nil { throw ValidationError("--acknowledge needs --share-group") }
+            return
+        }
+        if groupID != nil || last != nil || regex || choice.namesPartitions || window.until != nil {
+            throw ValidationError("--share-group excludes --group, --last, --regex, --partition and --until")
+        }
+        if window.from != nil || isolation == .committed || readCommitted {
+            throw ValidationError(
+                "a share group has its own start and isolation level: set share.auto.offset.reset or share.isolation.level with "
+                    + "`martlet groups configure`")
+        }
     }
 
     func run() async throws {
@@ -151,6 +172,10 @@ struct Consume: AsyncParsableCommand {
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true
             let places = try await choice.places(client)
+            if let shareGroup {
+                return try await ShareReader(client, group: shareGroup, outcome: acknowledge ?? .accept).read(
+                    places.map(\.topic), follows: follows, isLimited: max ?? count != nil, into: printer)
+            }
             let watch = follows ? NewPartitionWatch(choice, known: places, report: Console.note) : nil
             var lookup = try await lookup(for: places, client)
             if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, &lookup) }

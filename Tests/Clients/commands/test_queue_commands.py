@@ -1,0 +1,123 @@
+"""The commands for share groups: `consume --share-group`, `groups` with its redrive, and `bench queue`. They use the library's share consumer."""
+
+import json
+import re
+import select
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from confluent_kafka import ShareConsumer
+
+from harness.cluster import Cluster
+from harness.node import ROOT, Node
+from harness.records import fresh
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.sleeps(seconds=30)
+
+
+class Queue:
+    """A topic with the records k0:v0 to k5:v5, and a share group of the same name that starts at the first."""
+
+    def __init__(self, node: Node, *settings: str) -> None:
+        self.node, self.name = node, fresh("jobs")
+        node.martlet("topics", "create", self.name, "--partitions", "1")
+        node.martlet("produce", self.name, "-K:", stdin="".join(f"k{number}:v{number}\n" for number in range(6)))
+        self.groups("configure", "--dead-letter-topic", f"dlq.{self.name}", *(f"--config={setting}" for setting in settings))
+        self.groups("reset-offsets", "--share", "--topic", self.name, "--to-earliest", "--execute")
+
+    def groups(self, command: str, *words: str, status: int = 0) -> str:
+        return self.node.martlet("groups", command, self.name, *words, status=status)
+
+    def json(self, command: str, *words: str, status: int = 0) -> Any:
+        return json.loads(self.groups(command, *words, "--output", "json", status=status).splitlines()[0])
+
+    def consume(self, *words: str, group: str = "") -> list[str]:
+        return re.findall(r"(?m)^v\d$", self.node.martlet("consume", self.name, "--share-group", group or self.name, *words))
+
+    def reject_all(self) -> None:
+        assert len(self.consume("--max", "6", "--acknowledge", "reject")) == 6
+        until("the dead letters are written", lambda: self.json("describe")["lag"] == 0)
+
+
+def test_unfinished_records_are_shown_with_their_holder_count_and_due_time(martlet: Node) -> None:
+    queue = Queue(martlet, "share.retry.backoff.ms=10m")
+    assert {"name": "share.retry.backoff.ms", "value": "600000", "isDefault": False} in queue.json("configure")
+    assert queue.consume("--max", "1", "--acknowledge", "release") == ["v0"]
+    assert queue.consume("--max", "2") == ["v1", "v2"]
+    with ShareConsumer({"bootstrap.servers": martlet.address, "group.id": queue.name, "client.id": "holder"}) as holder:
+        holder.subscribe([queue.name])
+        assert [record.delivery_count() for record in until("records arrive", lambda: holder.poll(1))] == [1, 1, 1], "--max acquired no more"
+        described = queue.json("describe")
+        assert (described["type"], described["lag"]) == ("share", 4) and described["ageMs"] > 0
+        waiting, held = queue.json("unfinished")[0]["unfinished"]
+        assert (waiting["state"], waiting["deliveryCount"]) == ("waiting", 1) and waiting["dueAtMs"] / 1000 > time.time() + 300
+        assert (held["firstOffset"], held["lastOffset"], held["member"]) == (3, 5, described["members"][0]["member"])
+        assert re.search(r"3-5 +acquired +1 .* holder/", queue.groups("unfinished"))
+        assert "continue with --from 3" in queue.groups("unfinished", "--max", "1")
+        assert "oldest unfinished record" in queue.groups("describe")
+        assert re.search(rf"{queue.name} +Stable +share +share +1 +4 +\d", martlet.martlet("groups", "list", "--lag", "--type", "share"))
+        assert "Stop them first" in queue.groups("delete", "--force", status=1)
+
+
+def test_a_redrive_reaches_only_its_group_and_can_be_repeated(martlet: Node) -> None:
+    queue, other = Queue(martlet), fresh("audit")
+    martlet.martlet("groups", "configure", other, "--dead-letter-topic", f"dlq.{queue.name}", "--config", "share.auto.offset.reset=earliest")
+    assert len(queue.consume("--acknowledge", "reject", group=other)) == 6
+    queue.reject_all()
+    assert queue.json("redrive")["redriven"] == 6 and queue.json("describe")["lag"] == 0, "a dry run"
+    assert queue.json("redrive", "--until", "-1h")["redriven"] == queue.json("redrive", "--topic", f"{queue.name}:1")["redriven"] == 0
+    for words in (("--key", "k1"), ("--contains", "3"), ("--max", "1")):
+        assert queue.json("redrive", *words, "--execute")["redriven"] == 1
+    assert queue.consume("--max", "3") == ["v0", "v1", "v3"]
+    began = time.monotonic()
+    tally = queue.json("redrive", "--rate", "4", "--execute")
+    assert (tally["redriven"], tally["notFailed"]) == (3, 3) and time.monotonic() - began >= 0.5
+    assert queue.json("redrive", "--offset", "1", "--force", "--execute")["redriven"] == 1
+    assert queue.consume() == ["v1", "v2", "v4", "v5"] and queue.consume(group=other) == []
+
+
+def test_a_redrive_fails_for_expired_originals_unless_it_may_copy_them(martlet: Node) -> None:
+    queue = Queue(martlet)
+    queue.reject_all()
+    martlet.martlet("topics", "delete-records", queue.name, "--before-offset", "2", "--execute")
+    assert "2 left: the original is gone" in queue.groups("redrive", "--execute", status=1)
+    assert queue.json("redrive", "--copy-expired-to", queue.name, "--execute")["copied"] == 2
+    assert martlet.martlet("consume", queue.name, "--from", "6", "--format", r"%k %v %h\n") == "k0 v0 \nk1 v1 \n"
+
+
+def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(martlet: Node) -> None:
+    queue, former = Queue(martlet, "share.auto.offset.reset=earliest"), fresh("former")
+    martlet.martlet("groups", "reset-offsets", former, "--topic", queue.name, "--to-offset", "4", "--execute")
+    assert "not a share group" in martlet.martlet("consume", queue.name, "--share-group", former, status=1)
+    assert "not a share group" in martlet.martlet("groups", "redrive", former, status=1)
+    queue.groups("reset-offsets", "--to-group", former, "--execute")
+    assert queue.consume("--max", "2") == ["v4", "v5"]
+    for deletion in (("delete-offsets", "--topic", queue.name, "--execute"), ("delete",)):
+        queue.groups(*deletion)
+        assert queue.consume("--max", "1") == ["v0"]
+
+
+def test_the_benchmark_finishes_every_record_and_deletes_its_group(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(3).nodes[0]
+    for words, lag in ((["--keys", "10"], 0), (["--rate", "500"], 0), (["--release"], 100)):
+        report = json.loads(node.martlet("bench", "queue", "--partitions", "3", "--workers", "3", "--records", "100", *words).splitlines()[0])
+        assert report["lag"] == lag and report["ratio"] > 0, report
+    assert "bench-queue" not in node.martlet("groups", "list")
+
+
+def test_the_worker_of_the_manual_runs(martlet: Node) -> None:
+    queue = Queue(martlet)
+    [source] = re.findall(r"(?ms)^```python\n(.*?)^```", (ROOT / "docs/start/queues.md").read_text())
+    assert '"localhost:9092"' in source
+    source = re.sub(r'"mail(ers)?"', f'"{queue.name}"', source.replace("localhost:9092", martlet.address))
+    with subprocess.Popen([sys.executable, "-uc", source], stdout=subprocess.PIPE, text=True) as worker:
+        try:
+            assert select.select([worker.stdout], [], [], DEADLINE)[0] and worker.stdout.readline() == "sending v0\n"
+            until("the worker has accepted all records", lambda: queue.json("describe")["lag"] == 0)
+        finally:
+            worker.kill()
