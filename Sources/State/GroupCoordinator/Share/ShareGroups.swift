@@ -61,7 +61,7 @@ package struct ShareReporter {
     /// One group of ShareGroupDescribe.
     package func describe(_ name: String) -> ShareGroupDescribeResponse.Group {
         var description = ShareGroupDescribeResponse.Group()
-        description.groupId = name
+        (description.groupId, description.errorMessage) = (name, nil)
         guard let logged = state.membership(of: name)?.share else {
             let problem = state.membership(of: name) == nil ? "not found" : "is not a share group"
             (description.errorCode, description.errorMessage) = (.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) \(problem).")

@@ -18,11 +18,12 @@ package struct ShareHeartbeats {
     ) {
         do throws(MemberRefusal) {
             if let problem = problem(with: request) { throw MemberRefusal(.invalidRequest, problem) }
-            let response = request.memberEpoch < 0 ? try leave(request, &decision) : try serve(request, from: client, &decision)
+            var response = request.memberEpoch < 0 ? try leave(request, &decision) : try serve(request, from: client, &decision)
+            response.errorMessage = nil
             // A response that changes nothing does no harm when it comes from a deposed coordinator.
             if response.assignment == nil { decision.answerUnconfirmed(reply, response) } else { decision.respond(reply, response) }
         } catch {
-            decision.respond(reply, .with { ($0.errorCode, $0.errorMessage) = (error.code, error.message) })
+            decision.respond(reply, .with { ($0.errorCode, $0.errorMessage, $0.memberId) = (error.code, error.message, nil) })
         }
     }
 

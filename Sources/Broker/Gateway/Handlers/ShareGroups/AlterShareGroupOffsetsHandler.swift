@@ -68,7 +68,7 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
                     Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
             }
             let results = message.topics.map { Self.result(for: $0, metadata) { result.partitions[$0] ?? .unknownTopicOrPartition } }
-            request.respond(Response.with { $0.topics = results })
+            request.respond(Response.with { ($0.topics, $0.errorMessage) = (results, nil) })
         }
     }
 

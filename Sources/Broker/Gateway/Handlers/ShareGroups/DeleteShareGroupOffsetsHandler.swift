@@ -44,7 +44,7 @@ struct DeleteShareGroupOffsetsHandler: RequestHandler {
             guard result.code.isNone else { return request.respond(Self.failure(result.code, result.message)) }
             let codes = Dictionary(result.partitions.sorted { $0.key < $1.key }.map { ($0.key.topic, $0.value) }) { $0.isNone ? $1 : $0 }
             let topics = zip(message.topics, ids).map { Self.result(for: $0.topic, $1, codes[$1] ?? .unknownTopicOrPartition) }
-            request.respond(Response.with { $0.topics = topics })
+            request.respond(Response.with { ($0.topics, $0.errorMessage) = (topics, nil) })
         }
     }
 

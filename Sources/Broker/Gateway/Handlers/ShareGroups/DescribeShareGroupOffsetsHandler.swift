@@ -73,7 +73,7 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
         guard request.context.take(work: wanted.count + count) else { return done(Self.tooLarge(asked.groupId)) }
         let ranges = asked.includeDelivery ? min(max(0, asked.unfinishedMax), Int32(max(1, Self.rangesMax / max(1, count)))) : 0
         let operation = ShareStateOperation.describe(from: max(0, asked.unfinishedFrom), rangesMax: ranges)
-        var group = Response.Group.with { $0.groupId = asked.groupId }
+        var group = Response.Group.with { ($0.groupId, $0.errorMessage) = (asked.groupId, nil) }
         var (calls, places) = ([ShareStateRequest](), [(topic: Int, partition: Int)]())
         for (name, partitions) in wanted {
             let isAllowed = access.allows(.describe, on: .topic, name)
@@ -83,7 +83,7 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
                     calls.append(ShareStateRequest(group: asked.groupId, partition: record.group, operation: operation))
                     places.append((group.topics.count, topic.partitions.count))
                 }
-                var partition = Response.Partition.with { ($0.partitionIndex, $0.startOffset) = (index, -1) }
+                var partition = Response.Partition.with { ($0.partitionIndex, $0.startOffset, $0.errorMessage) = (index, -1, nil) }
                 if !isAllowed { partition.errorCode = .topicAuthorizationFailed }
                 topic.partitions.append(partition)
             }

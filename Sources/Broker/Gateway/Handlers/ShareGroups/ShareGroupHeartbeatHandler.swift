@@ -47,6 +47,6 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
     }
 
     private static func failure(_ code: ErrorCode, _ message: String? = nil) -> ShareGroupHeartbeatResponse {
-        .with { ($0.errorCode, $0.errorMessage) = (code, message) }
+        .with { ($0.errorCode, $0.errorMessage, $0.memberId) = (code, message, nil) }
     }
 }
