@@ -114,7 +114,10 @@ let package = Package(
         module("TransactionCoordinator", ["Environment", "KafkaProtocol", "Replication", "Coordination", bytes]),
         module(
             "Storage",
-            ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", "ShareDelivery", bytes, deque, algorithms]),
+            [
+                "Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", "ShareDelivery", bytes,
+                deque, algorithms,
+            ]),
         module(
             "PeerCalls",
             [
@@ -176,7 +179,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "ShareDelivery", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "ShareDelivery", bytes, deque,
+                algorithms,
             ]),
         module(
             "AdminAPI",

@@ -124,7 +124,9 @@ import Testing
     @Test(arguments: UInt64(1)...40) func noRecordOrKeyIsOutTwiceAndAllFinish(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let keys = (0..<80).map { _ in "abcde-".randomElement(using: &random) ?? "-" }
-        let queue = TestQueue(keys: String(keys)) { ($0.backoff, $0.lockDuration, $0.writesDeadLetters) = (.milliseconds(3), .seconds(999), true) }
+        let queue = TestQueue(keys: String(keys)) {
+            ($0.backoff, $0.lockDuration, $0.writesDeadLetters) = (.milliseconds(3), .seconds(999), true)
+        }
         var (held, accepted) = ([Int64](), Set<Int64>())
         for step in 0..<3000 where step < 400 || queue.state.startOffset < 80 {
             queue.milliseconds += 1

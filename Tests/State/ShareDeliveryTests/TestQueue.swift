@@ -27,12 +27,15 @@ final class TestQueue {
         adjust(&rules)
         table.replay(DeliveryCommand(group: Name("g"), epoch: 1, action: .create(startOffset: 0)))
         dispatcher = Dispatcher(
-            DeliveryState(epoch: 1, end: 0), rules: rules, random: SeededRandom(seed: 1), at: DeliveryTime(.origin, WallTime(milliseconds: 0)))
+            DeliveryState(epoch: 1, end: 0), rules: rules, random: SeededRandom(seed: 1),
+            at: DeliveryTime(.origin, WallTime(milliseconds: 0)))
     }
 
     var state: DeliveryState { table[Name("g")] ?? DeliveryState(epoch: 0, end: -1) }
     var time: DeliveryTime { DeliveryTime(.origin + .milliseconds(milliseconds), WallTime(milliseconds: milliseconds)) }
-    var description: ShareStateResult { dispatcher.describe(state, log: logStart..<window.offsets.upperBound, from: 0, rangesMax: 100, at: time) }
+    var description: ShareStateResult {
+        dispatcher.describe(state, log: logStart..<window.offsets.upperBound, from: 0, rangesMax: 100, at: time)
+    }
 
     func commit(_ action: DeliveryCommand.Action) throws {
         let command = DeliveryCommand(group: Name("g"), epoch: 1, action: action)

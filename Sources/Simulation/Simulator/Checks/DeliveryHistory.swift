@@ -60,7 +60,9 @@ final class DeliveryHistory {
     let isForwarded: Bool
     var deliveries: [Delivery] = []
 
-    init(group: String, ordersByKey: Bool, isForwarded: Bool) { (self.group, self.ordersByKey, self.isForwarded) = (group, ordersByKey, isForwarded) }
+    init(group: String, ordersByKey: Bool, isForwarded: Bool) {
+        (self.group, self.ordersByKey, self.isForwarded) = (group, ordersByKey, isForwarded)
+    }
 
     /// Call it when the group has no lag.
     /// - Parameter letters: the whole dead-letter topic.
@@ -93,7 +95,9 @@ final class DeliveryHistory {
             return deliveries.contains { $0.mayHaveAcceptedAt != nil } ? nil : "was neither accepted nor written as a dead letter"
         }
         if letters.count > 1 { return "has \(letters.count) dead letters" }
-        if deliveries.contains(where: { $0.mayHaveAcceptedAt != nil && $0.confirmed != nil }) { return "was accepted, and has a dead letter" }
+        if deliveries.contains(where: { $0.mayHaveAcceptedAt != nil && $0.confirmed != nil }) {
+            return "was accepted, and has a dead letter"
+        }
         return letter.key == record.key && letter.value == record.value ? nil : "differs from its dead letter"
     }
 

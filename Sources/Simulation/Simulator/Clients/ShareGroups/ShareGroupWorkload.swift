@@ -56,7 +56,8 @@ final class ShareGroupWorkload: SimulatedClient {
                 ("share.auto.offset.reset", "earliest"), ("share.ordering", history.ordersByKey ? "key" : "none"),
                 ("share.record.lock.duration.ms", "\(DeliveryHistory.lockMilliseconds)"),
                 ("share.retry.backoff.ms", "\(DeliveryHistory.backoffMilliseconds)"),
-                ("share.delivery.count.limit", "\(DeliveryHistory.deliveryLimit)"), ("errors.deadletterqueue.topic.name", Self.deadLetterTopic),
+                ("share.delivery.count.limit", "\(DeliveryHistory.deliveryLimit)"),
+                ("errors.deadletterqueue.topic.name", Self.deadLetterTopic),
                 ("errors.deadletterqueue.copy.record.enable", "true"), ("share.session.timeout.ms", "3000"),
             ]
             return .setGroupConfigs(group: history.group, values.map { ConfigUpdate(name: $0, value: $1) })
@@ -87,7 +88,8 @@ final class ShareGroupWorkload: SimulatedClient {
         for history in histories {
             for _ in 0..<3 {
                 world.add { index, _ in
-                    let worker = SimulatedWorker(index: index, topic: topic, history: history, nodes: world.nodes.count, random: random.fork())
+                    let worker = SimulatedWorker(
+                        index: index, topic: topic, history: history, nodes: world.nodes.count, random: random.fork())
                     workers.append(worker)
                     return worker
                 }
@@ -144,7 +146,8 @@ final class ShareGroupWorkload: SimulatedClient {
         do {
             while offset < partition.highWatermark {
                 var gathered = WireBytes()
-                let batches = try RecordBatch.all(in: gathered.gather(partition.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20)))
+                let batches = try RecordBatch.all(
+                    in: gathered.gather(partition.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20)))
                 for batch in batches { records += try batch.records(limit: 1 << 20) }
                 offset = batches.last?.header.nextOffset ?? .max
             }

@@ -73,7 +73,11 @@ final class SimulatedWorker: SimulatedClient {
                 if random.chance(0.2) { for partition in led { leaders.forgetLeader(of: topic.name, partition) } }
                 continue
             }
-            if sessions[node].epoch > 0, random.chance(0.3) { acknowledge(at: node, link, world) } else { fetch(led, at: node, link, world) }
+            if sessions[node].epoch > 0, random.chance(0.3) {
+                acknowledge(at: node, link, world)
+            } else {
+                fetch(led, at: node, link, world)
+            }
             sessions[node].isRequesting = true
             link.flush(world)
         }
@@ -82,13 +86,17 @@ final class SimulatedWorker: SimulatedClient {
     private func sendHeartbeat(_ world: SimulatedWorld) {
         guard world.queue.now >= nextHeartbeat, let link = coordinator.toCoordinator(world) else { return }
         var request = ShareGroupHeartbeatRequest()
-        (request.groupId, request.memberId, request.memberEpoch, request.subscribedTopicNames) = (history.group, member, memberEpoch, [topic.name])
+        (request.groupId, request.memberId, request.memberEpoch, request.subscribedTopicNames) = (
+            history.group, member, memberEpoch, [topic.name]
+        )
+        request.rackId = nil
         nextHeartbeat = .max
         link.ask(request, 1...1, world) { [unowned self] (response, world) throws(SimulationFailure) in
             nextHeartbeat = world.queue.now + 300_000_000
             guard let response, !response.errorCode.isOfCoordinator else { return coordinator.forgetCoordinator() }
             switch response.errorCode {
-            case .none: (memberEpoch, assigned) = (response.memberEpoch, response.assignment?.topicPartitions.flatMap(\.partitions) ?? assigned)
+            case .none:
+                (memberEpoch, assigned) = (response.memberEpoch, response.assignment?.topicPartitions.flatMap(\.partitions) ?? assigned)
             case .unknownMemberId, .fencedMemberEpoch: (memberEpoch, assigned) = (0, [])
             default: throw failure("gets \(response.errorCode) for its heartbeat")
             }
@@ -148,7 +156,9 @@ final class SimulatedWorker: SimulatedClient {
         let (requested, limit) = (all.map { moment($0, world) }, isStrict ? Int(request.maxRecords) : .max)
         link.ask(request, isStrict ? 2...2 : 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard try continues(at: node, after: response?.errorCode), let results = response?.topics.flatMap(\.partitions) else { return }
-            for record in done { try note(results.first { $0.partitionIndex == record.partition }?.acknowledgeErrorCode, for: record, world) }
+            for record in done {
+                try note(results.first { $0.partitionIndex == record.partition }?.acknowledgeErrorCode, for: record, world)
+            }
             let before = history.deliveries.count
             for result in results { try take(result, requested: requested[Int(result.partitionIndex)], at: node, world) }
             if history.deliveries.count - before > limit { throw failure("gets more than its limit of \(limit) records") }
@@ -190,14 +200,17 @@ final class SimulatedWorker: SimulatedClient {
             return leaders.forgetLeader(of: topic.name, partition)
         }
         let batches: [RecordBatch]
-        do throws(RecordsError) { batches = try RecordBatch.all(in: result.records ?? ByteBuffer()) } catch { throw failure("gets \(error)") }
+        do throws(RecordsError) { batches = try RecordBatch.all(in: result.records ?? ByteBuffer()) } catch {
+            throw failure("gets \(error)")
+        }
         for range in result.acquiredRecords {
             for offset in range.firstOffset...range.lastOffset {
                 guard batches.count(where: { ($0.header.baseOffset...$0.header.lastOffset).contains(offset) }) == 1 else {
                     throw failure("acquires offset \(offset) without its batch")
                 }
                 let delivery = Delivery(
-                    partition: partition, offset: offset, count: range.deliveryCount, requested: requested, received: moment(partition, world))
+                    partition: partition, offset: offset, count: range.deliveryCount, requested: requested,
+                    received: moment(partition, world))
                 let work = !world.isCalm && random.chance(0.04) ? 2_000_000_000 : Int64.random(in: 0...100_000_000, using: &random)
                 history.deliveries.append(delivery)
                 sessions[node].held.removeAll { $0.delivery.partition == partition && $0.delivery.offset == offset }
