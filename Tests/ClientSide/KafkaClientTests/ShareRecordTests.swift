@@ -17,7 +17,7 @@ struct ShareRecordTests {
         data.acquiredRecords = ranges.map { range in
             .with { ($0.firstOffset, $0.lastOffset, $0.deliveryCount) = (range.lowerBound, range.upperBound, 2) }
         }
-        return AcquiredBatches(data, of: TopicPartition("t", 0), at: SharedPartition(topic: .zero, index: 0), session: 1)
+        return AcquiredBatches(data, of: TopicPartition("t", 0), at: TopicIDPartition(topic: .zero, index: 0), session: 1)
     }
 
     @Test func onlyAcquiredRecordsAreReturnedAndOffsetsWithoutOneAreGaps() throws {

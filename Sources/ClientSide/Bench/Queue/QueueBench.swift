@@ -32,11 +32,11 @@ package struct QueueBench: Sendable {
         package var server: ServerUse?
     }
 
-    private let options: QueueOptions
+    private let options: QueueBenchOptions
     private let bootstrap: [BrokerAddress]
     private let group: String
 
-    package init(_ options: QueueOptions, bootstrap: [BrokerAddress]) {
+    package init(_ options: QueueBenchOptions, bootstrap: [BrokerAddress]) {
         (self.options, self.bootstrap, group) = (options, bootstrap, "\(options.topic)-\(WallClock.milliseconds())")
     }
 
@@ -180,11 +180,11 @@ private final class DeliveryTally: Sendable {
         var latencies = LatencyHistogram()
     }
 
-    private let options: QueueOptions
+    private let options: QueueBenchOptions
     private let starts: [Int64]
     private let counts: Mutex<Counts>
 
-    init(_ options: QueueOptions, from starts: [TopicPartition: Int64]) {
+    init(_ options: QueueBenchOptions, from starts: [TopicPartition: Int64]) {
         self.options = options
         self.starts = starts.sorted { $0.key < $1.key }.map(\.value)
         counts = Mutex(Counts(seen: starts.map { _ in [] }))

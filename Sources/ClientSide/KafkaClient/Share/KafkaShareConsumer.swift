@@ -28,9 +28,9 @@ public actor KafkaShareConsumer {
     private let fetcher: KafkaClient
     private let member: ShareGroupMember
     private let options: ShareConsumerOptions
-    private var assigned: [SharedPartition] = []
+    private var assigned: [TopicIDPartition] = []
     private var topicNames: [KafkaUUID: String] = [:]
-    private var leaders: [BrokerAddress: Set<SharedPartition>] = [:]
+    private var leaders: [BrokerAddress: Set<TopicIDPartition>] = [:]
     /// When to look up the leaders again; nil while they are believed to be right.
     private var lookupAt: ContinuousClock.Instant?
     private var sessions: [LeaderSession] = []
@@ -171,7 +171,7 @@ public actor KafkaShareConsumer {
         for topic in view.topics {
             topicNames[topic.id] = topic.name
             for partition in topic.partitions {
-                let place = SharedPartition(topic: topic.id, index: partition.index)
+                let place = TopicIDPartition(topic: topic.id, index: partition.index)
                 guard wanted.contains(place) else { continue }
                 assignment.append(TopicPartition(topic.name, partition.index))
                 if let leader = view.broker(partition.leader) { leaders[leader.address, default: []].insert(place) }
@@ -191,7 +191,7 @@ public actor KafkaShareConsumer {
         (failure, failingSince) = (failure ?? error, nil)
     }
 
-    private func partition(_ place: SharedPartition) -> TopicPartition {
+    private func partition(_ place: TopicIDPartition) -> TopicPartition {
         TopicPartition(topicNames[place.topic] ?? "\(place.topic)", place.index)
     }
 
@@ -230,7 +230,7 @@ public actor KafkaShareConsumer {
             for topic in await send(request, in: session, error: { ($0.errorCode, $0.errorMessage) })?.topics ?? [] {
                 for data in topic.partitions {
                     noteAcknowledgement(
-                        data.errorCode, data.errorMessage, of: SharedPartition(topic: topic.topicId, index: data.partitionIndex))
+                        data.errorCode, data.errorMessage, of: TopicIDPartition(topic: topic.topicId, index: data.partitionIndex))
                 }
             }
         }
@@ -273,7 +273,7 @@ public actor KafkaShareConsumer {
         var (problem, hasRecords): (KafkaClientError?, Bool) = (nil, false)
         for topic in response.topics {
             for data in topic.partitions {
-                let place = SharedPartition(topic: topic.topicId, index: data.partitionIndex)
+                let place = TopicIDPartition(topic: topic.topicId, index: data.partitionIndex)
                 noteAcknowledgement(data.acknowledgeErrorCode, data.acknowledgeErrorMessage, of: place)
                 if !data.errorCode.isNone, problem?.isRetriable != false {
                     // UNKNOWN_SERVER_ERROR means that the group has no state in the partition. The coordinator creates it again.
@@ -292,7 +292,7 @@ public actor KafkaShareConsumer {
         session.pausedUntil = .now + max(.milliseconds(response.throttleTimeMs), isProgress ? .zero : client.options.retryBackoff)
     }
 
-    private func noteAcknowledgement(_ code: ErrorCode, _ message: String?, of place: SharedPartition) {
+    private func noteAcknowledgement(_ code: ErrorCode, _ message: String?, of place: TopicIDPartition) {
         guard !code.isNone, acknowledgementFailure == nil else { return }
         acknowledgementFailure = .refused(code, about: "acknowledging records of \(partition(place))", detail: message)
     }

@@ -11,7 +11,7 @@ final class LeaderSession {
 
     let number: Int
     let address: BrokerAddress
-    var unsent: [SharedPartition: [AcknowledgedRun]] = [:]
+    var unsent: [TopicIDPartition: [AcknowledgedRun]] = [:]
     var inFlight: InFlight?
     /// No fetch begins before then.
     var pausedUntil = ContinuousClock.now
@@ -20,7 +20,7 @@ final class LeaderSession {
     /// That of the next request. 0 opens the session.
     private var epoch: Int32 = 0
     /// The partitions that the node has in the session.
-    private var partitions: Set<SharedPartition> = []
+    private var partitions: Set<TopicIDPartition> = []
 
     init(_ number: Int, at address: BrokerAddress, of member: ShareGroupMember) {
         (self.number, self.address, self.member, lastFetch) = (number, address, member, .now)
@@ -32,7 +32,7 @@ final class LeaderSession {
     var isOverdue: Bool { inFlight.map { .now - $0.sentAt > .seconds(2) } ?? false }
 
     /// A fetch of exactly these partitions. It takes the unsent acknowledgements, which must all be for them.
-    func fetchRequest(for wanted: Set<SharedPartition>) -> ShareFetchRequest {
+    func fetchRequest(for wanted: Set<TopicIDPartition>) -> ShareFetchRequest {
         var request = ShareFetchRequest.with { ($0.groupId, $0.memberId, $0.shareSessionEpoch) = (member.group, member.id, nextEpoch()) }
         request.topics = Self.byTopic(wanted.subtracting(partitions).union(unsent.keys)).map { topic, places in
             let entries = places.map { place in
@@ -75,11 +75,11 @@ final class LeaderSession {
         return epoch
     }
 
-    private func takeRuns(of place: SharedPartition) -> [AcknowledgedRun] {
+    private func takeRuns(of place: TopicIDPartition) -> [AcknowledgedRun] {
         AcknowledgedRun.merged(unsent.removeValue(forKey: place) ?? [])
     }
 
-    private static func byTopic(_ places: Set<SharedPartition>) -> [(key: KafkaUUID, value: [SharedPartition])] {
+    private static func byTopic(_ places: Set<TopicIDPartition>) -> [(key: KafkaUUID, value: [TopicIDPartition])] {
         Dictionary(grouping: places.sorted(), by: \.topic).sorted { $0.key < $1.key }
     }
 }

@@ -8,7 +8,7 @@ actor ShareGroupMember {
     nonisolated let topics: [String]
     private let client: KafkaClient
     private var epoch: Int32 = 0
-    private var partitions: [SharedPartition] = []
+    private var partitions: [TopicIDPartition] = []
     private var heartbeats: Task<Void, Never>?
     private var failure: KafkaClientError?
     private var isClosed = false
@@ -22,7 +22,7 @@ actor ShareGroupMember {
     }
 
     /// The assigned partitions. The first call starts the heartbeats, and so does the call after one that has thrown.
-    func assignment() throws(KafkaClientError) -> [SharedPartition] {
+    func assignment() throws(KafkaClientError) -> [TopicIDPartition] {
         if let error = failure.take() { throw error }
         if heartbeats == nil, !isClosed { heartbeats = Task { await sendHeartbeats() } }
         return partitions
@@ -64,7 +64,7 @@ actor ShareGroupMember {
         try KafkaClient.check(response.errorCode, "share group \(group)", response.errorMessage)
         epoch = response.memberEpoch
         if let assigned = response.assignment?.topicPartitions {
-            partitions = assigned.flatMap { topic in topic.partitions.map { SharedPartition(topic: topic.topicId, index: $0) } }.sorted()
+            partitions = assigned.flatMap { topic in topic.partitions.map { TopicIDPartition(topic: topic.topicId, index: $0) } }.sorted()
         }
         return .milliseconds(max(10, response.heartbeatIntervalMs))
     }

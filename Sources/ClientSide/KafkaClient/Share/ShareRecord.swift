@@ -9,7 +9,7 @@ public struct ShareRecord: Sendable {
     public let record: ConsumerRecord
     /// 1 for the first delivery.
     public let deliveryCount: Int
-    let place: SharedPartition
+    let place: TopicIDPartition
     /// The number of the session that holds the lock.
     let session: Int
 
@@ -29,7 +29,7 @@ public enum AcknowledgeType: Int8, Sendable, CaseIterable {
 }
 
 /// A partition as the requests of share groups name it.
-struct SharedPartition: Hashable, Comparable, Sendable {
+struct TopicIDPartition: Hashable, Comparable, Sendable {
     let topic: KafkaUUID
     let index: Int32
 
@@ -69,7 +69,7 @@ struct AcquiredBatches {
     /// The acquired offsets that are not accounted for yet.
     private var ranges: ArraySlice<ShareFetchResponse.AcquiredRecord>
 
-    init(_ data: ShareFetchResponse.Partition, of partition: TopicPartition, at place: SharedPartition, session: Int) {
+    init(_ data: ShareFetchResponse.Partition, of partition: TopicPartition, at place: TopicIDPartition, session: Int) {
         ranges = data.acquiredRecords.filter { $0.firstOffset <= $0.lastOffset }.sorted { $0.firstOffset < $1.firstOffset }[...]
         do throws(RecordsError) {
             for batch in try RecordBatch.all(in: data.records ?? ByteBuffer()) {

@@ -31,7 +31,7 @@ struct BenchQueue: AsyncParsableCommand {
 
     func run() async throws {
         MemoryTuning.apply()
-        var options = QueueOptions()
+        var options = QueueBenchOptions()
         (options.topic, options.partitions, options.workers, options.keys) = (topic, partitions, workers, keys)
         (options.records, options.recordBytes, options.batchRecords) = (records, recordBytes, batchRecords)
         (options.rate, options.releases, options.threads, options.serverPID) = (rate, release, threads, serverPid)

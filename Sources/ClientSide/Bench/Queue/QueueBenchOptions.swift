@@ -1,7 +1,7 @@
 package import KafkaClient
 
 /// The options of `bench queue`.
-package struct QueueOptions: Sendable {
+package struct QueueBenchOptions: Sendable {
     /// It is created if it does not exist. Only the records of this run are read.
     package var topic = "bench-queue"
     package var partitions: Int32 = 1
