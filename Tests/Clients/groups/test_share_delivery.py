@@ -1,0 +1,90 @@
+"""Delivery to share groups through a single address, with transactions, ACLs and quotas, and its metrics."""
+
+import time
+import urllib.request
+from collections.abc import Callable
+
+import pytest
+from confluent_kafka import KafkaException, Producer, ShareConsumer
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
+
+from harness.acls import ALICE, CONFIG, acls, add_users
+from harness.cluster import Cluster
+from harness.node import Node, free_ports
+from harness.records import fresh
+from harness.waiting import DEADLINE, until
+from harness.workers import Worker
+
+pytestmark = pytest.mark.sleeps(seconds=15)
+
+
+def new_queue(node: Node, *settings: str, partitions: int = 1) -> str:
+    name = fresh("jobs")
+    node.martlet("topics", "create", name, "--partitions", str(partitions))
+    node.martlet("groups", "configure", name, *(f"--config={setting}" for setting in ("share.auto.offset.reset=earliest", *settings)))
+    return name
+
+
+def total(nodes: list[Node], metric: str, label: str) -> int:
+    """The sum of the samples of a share group metric that have a label value."""
+    pages = [urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=DEADLINE).read().decode() for node in nodes]
+    lines = "".join(pages).splitlines()
+    return sum(int(line.split()[-1]) for line in lines if line.startswith(f"martlet_share_group_{metric}{{") and f'"{label}"' in line)
+
+
+def test_workers_get_committed_records_in_key_order_through_a_single_address(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"listener.security.protocol.map": "SINGLE:PLAINTEXT", "single.address.listeners": "SINGLE"}, start=False)
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(len(cluster.nodes))]
+    for node, address in zip(cluster.nodes, addresses, strict=True):
+        node.arguments += ["--listen", f"PLAINTEXT://{node.address},SINGLE://{address}"]
+    cluster.start()
+    producer = Producer({"bootstrap.servers": cluster.address, "transactional.id": "writer", "compression.type": "lz4"})
+    producer.init_transactions(DEADLINE)
+    for library, settings in (("java", {"share.acquire.mode": "record_limit", "max.poll.records": 2}), ("librdkafka", {})):
+        name = new_queue(cluster.nodes[0], "share.isolation.level=read_committed", "share.ordering=key", partitions=3)
+        for value, end in (("retry", producer.commit_transaction), ("aborted", producer.abort_transaction), ("last", producer.commit_transaction)):
+            producer.begin_transaction()
+            for key in range(6):
+                producer.produce(name, f"{value}-{key}", str(key), partition=key % 3)
+            assert producer.flush(DEADLINE) == 0
+            end(DEADLINE)
+        worker = Worker(library, addresses[0], name, name, settings)
+        try:
+            until("all records are finished", lambda w=worker, n=name: len(w.values) >= 18 and total(cluster.nodes, "lag", n) == 0, pause=0.2)
+            worker.close()
+        finally:
+            worker.kill()
+        for key in range(6):
+            # A leader change may add a delivery.
+            assert list(dict.fromkeys(value for value in worker.values if value.endswith(str(key)))) == [f"retry-{key}", f"last-{key}"]
+
+
+def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: Callable[..., Node]) -> None:
+    node = new_node(CONFIG | {"quota.window.num": 2})
+    add_users(node)
+    name, login = new_queue(node), {"bootstrap.servers": f"127.0.0.1:{node.login_port}", **ALICE.librdkafka}
+    admin = AdminClient(login)
+
+    def set_target(topic: str) -> None:
+        entry = ConfigEntry("errors.deadletterqueue.topic.name", topic, incremental_operation=AlterConfigOpType.SET)
+        for result in admin.incremental_alter_configs([ConfigResource("group", name, incremental_configs=[entry])]).values():
+            result.result(DEADLINE)
+
+    acls(node, "add", "alice", "--allow", "all", "--group", name, "--topic", name, "--topic", "dlq.own")
+    with pytest.raises(KafkaException, match="need Write on topic dlq.other"):
+        set_target(" dlq.other")
+    with pytest.raises(KafkaException, match="starts with dlq."):
+        set_target(name)
+    set_target("dlq.own")
+
+    node.martlet("quotas", "set", "--user", "alice", "consumer_byte_rate=10000")
+    for size in (30000, 1):
+        node.martlet("produce", name, stdin="x" * size + "\n")
+    with ShareConsumer(login | {"group.id": name}) as worker:
+        began = time.monotonic()
+        worker.subscribe([name])
+        assert len(until("the large record arrives", lambda: worker.poll(1))) == 1
+        assert (total([node], "lag", name), total([node], "records", "acquired")) == (2, 1)
+        until("the small record arrives", lambda: worker.poll(1))
+        assert time.monotonic() - began >= 1.9
+        until("the first record is accepted", lambda: total([node], "events_total", "accepted") >= 1)
