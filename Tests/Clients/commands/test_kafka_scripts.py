@@ -109,6 +109,12 @@ def test_configs_of_topics_and_brokers(node: Node) -> None:
     assert "in the cluster are:\n  log.retention.ms=9000000 " in kafka(node, "configs --describe --entity-type brokers")
 
 
+def test_configs_of_groups(node: Node) -> None:
+    added = kafka(node, "configs --alter --entity-type groups --entity-name workers --add-config share.ordering=key")
+    assert added == "Completed updating config for group workers.\n"
+    assert rows(kafka(node, "configs --describe --group workers")) == ["share.ordering=key sensitive=false synonyms={DYNAMIC_GROUP_CONFIG:share.ordering=key}"]
+
+
 def test_configs_of_users_and_a_login_with_them(node: Node, tmp_path: Path) -> None:
     kafka(node, "configs --alter --user ann --add-config 'SCRAM-SHA-256=[iterations=8192,password=a=b]'")
     kafka(node, "configs --alter --user ann --client-defaults --add-config producer_byte_rate=1024")

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from confluent_kafka import ShareConsumer
 
+from harness.acls import CONFIG, acls, add_users
 from harness.cluster import Cluster
 from harness.node import ROOT, Node
 from harness.records import fresh
@@ -100,6 +101,33 @@ def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(
     for deletion in (("delete-offsets", "--topic", queue.name, "--execute"), ("delete",)):
         queue.groups(*deletion)
         assert queue.consume("--max", "1") == ["v0"]
+
+
+def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: Callable[..., Node]) -> None:
+    node = new_node(CONFIG)
+    add_users(node)
+    queue = Queue(node)
+    queue.reject_all()
+
+    def as_alice(command: str, *words: str, status: int = 0) -> str:
+        login = {"bootstrap": f"127.0.0.1:{node.login_port}", "MARTLET_USER": "alice", "MARTLET_PASSWORD": "secret"}
+        return node.martlet("groups", command, queue.name, *words, status=status, **login)
+
+    assert "GROUP_AUTHORIZATION_FAILED" in as_alice("unfinished", status=1)
+    acls(node, "add", "alice", "--allow", "describe", "--group", queue.name)
+    assert "no start offsets" in as_alice("describe"), "the topic is hidden"
+    acls(node, "add", "alice", "--allow", "read", "--topic", f"dlq.{queue.name}")
+    redrive = ("redrive", "--dead-letter-topic", f"dlq.{queue.name}", "--execute")
+    for missing in ("group", "topic"):
+        assert f"{missing.upper()}_AUTHORIZATION_FAILED" in as_alice(*redrive, status=1)
+        acls(node, "add", "alice", "--allow", "read", f"--{missing}", queue.name)
+    assert as_alice(*redrive).startswith("6 redriven")
+
+
+def test_share_groups_are_not_offered_below_their_feature_level(new_node: Callable[..., Node]) -> None:
+    node = new_node({"feature-level-max": 11})
+    node.martlet("topics", "create", "jobs")
+    assert "no version of ShareGroupHeartbeat" in node.martlet("consume", "jobs", "--share-group", "workers", status=1)
 
 
 def test_the_benchmark_finishes_every_record_and_deletes_its_group(new_cluster: Callable[..., Cluster]) -> None:

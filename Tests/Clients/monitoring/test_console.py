@@ -611,4 +611,4 @@ def test_a_share_group_shows_its_unfinished_records_and_redrives_dead_letters(pa
     expect(rows(page, "Unfinished records")).to_have_count(2)
     assert run("consume", name, "--share-group", name, "--max", "1") == "3\n"
     run("groups", "delete", name)
-    run("topics", "delete", name, f"dlq.{name}", "--yes")
+    run("topics", "delete", name, f"dlq.{name}")
