@@ -77,7 +77,7 @@ def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: C
         set_target(name)
     set_target("dlq.own")
 
-    node.martlet("quotas", "set", "--user", "alice", "consumer_byte_rate=10000")
+    node.martlet("quotas", "set", "--principal", "alice", "consumer_byte_rate=10000")
     for size in (30000, 1):
         node.martlet("produce", name, stdin="x" * size + "\n")
     with ShareConsumer(login | {"group.id": name}) as worker:

@@ -10,9 +10,8 @@ struct ShareFailure: Error, Sendable {
     init(_ code: ErrorCode, _ message: String? = nil) { (self.code, self.message) = (code, message) }
 
     static let notLeader = ShareFailure(.notLeaderOrFollower)
-    /// Kafka has no code for this either.
-    static let noState = ShareFailure(
-        .unknownServerError, "The share group has no state in this partition: no member is assigned it, or the group was deleted")
+    static let noStateMessage =
+        "This server does not host this topic-partition for the share group: no member is assigned it, or the group was deleted"
 }
 
 /// A ShareFetch request as its partitions see it. They acquire records from one allowance, on any core.

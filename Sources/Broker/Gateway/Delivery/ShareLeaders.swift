@@ -37,7 +37,10 @@ package final class ShareLeaders: CorePart {
     subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? { byPartition[partition]?[group] }
 
     /// Why ``subscript(_:_:)`` has returned nil.
-    func absence(in partition: RaftGroupID) -> ShareFailure { engine.shares(of: partition) == nil ? .notLeader : .noState }
+    /// - Parameter code: for a group without state. Kafka's code depends on the API.
+    func absence(in partition: RaftGroupID, code: ErrorCode) -> ShareFailure {
+        engine.shares(of: partition) == nil ? .notLeader : ShareFailure(code, ShareFailure.noStateMessage)
+    }
 
     /// Starts and stops leaders, so that there is one for each committed state. Call it when a state was created, replaced or deleted.
     func reconcile(_ partition: RaftGroupID) {
@@ -64,7 +67,9 @@ package final class ShareLeaders: CorePart {
     ///   - position: identifies the partition in the reports to the fetch.
     ///   - isConfirmed: whether the partition has committed acknowledgements of the same request, which proves its leadership.
     func add(_ claim: ShareClaim, to partition: RaftGroupID, position: Int, isConfirmed: Bool) {
-        guard let leader = self[claim.group, partition] else { return report(.failed(absence(in: partition)), to: claim, at: position) }
+        guard let leader = self[claim.group, partition] else {
+            return report(.failed(absence(in: partition, code: .unknownServerError)), to: claim, at: position)
+        }
         leader.add(claim, position: position, isConfirmed: isConfirmed)
     }
 

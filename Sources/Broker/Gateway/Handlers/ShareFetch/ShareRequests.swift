@@ -159,7 +159,7 @@ final class ShareRequests {
             case (.remote(let node), _): byNode[node, default: []].append(position)
             case (.local(let id), let records?):
                 leaders.on(localNode.owner(of: id)) { [group = exchange.group, holder = exchange.holder] owner, done in
-                    guard let leader = owner[group, id] else { return done(owner.absence(in: id)) }
+                    guard let leader = owner[group, id] else { return done(owner.absence(in: id, code: .unknownTopicOrPartition)) }
                     leader.acknowledge(records, by: holder, done: done)
                 } done: { (failure: ShareFailure?) in
                     finish(position, failure)

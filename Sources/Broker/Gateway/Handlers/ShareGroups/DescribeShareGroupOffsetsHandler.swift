@@ -84,7 +84,9 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
                     places.append((group.topics.count, topic.partitions.count))
                 }
                 var partition = Response.Partition.with { ($0.partitionIndex, $0.startOffset, $0.errorMessage) = (index, -1, nil) }
-                if !isAllowed { partition.errorCode = .topicAuthorizationFailed }
+                if !isAllowed {
+                    (partition.errorCode, partition.errorMessage) = (.topicAuthorizationFailed, ErrorCode.topicAuthorizationFailed.message)
+                }
                 topic.partitions.append(partition)
             }
             group.topics.append(topic)
