@@ -32,6 +32,20 @@ struct ShareRecordTests {
         #expect(acquired.skipped == [AcknowledgedRun(first: 0, last: 4, type: .release)])
     }
 
+    @Test func aSessionNamesOnlyChangesAndMarksRenewals() {
+        let address = BrokerAddress(host: "127.0.0.1", port: 1)
+        let session = LeaderSession(1, at: address, of: ShareGroupMember(KafkaClient(bootstrap: [address]), group: "g", topics: ["t"]))
+        let (first, second) = (TopicIDPartition(topic: .zero, index: 0), TopicIDPartition(topic: .zero, index: 1))
+        let (opening, next) = (session.fetchRequest(for: [first, second]), session.fetchRequest(for: [first]))
+        #expect(opening.shareSessionEpoch == 0 && opening.topics.map(\.partitions.count) == [2])
+        #expect(next.topics.isEmpty && next.forgottenTopicsData.map(\.partitions) == [[1]])
+        session.unsent[first] = [AcknowledgedRun(first: 7, last: 7, type: .renew)]
+        let (renewal, closing) = (session.acknowledgeRequest(closing: false), session.acknowledgeRequest(closing: true))
+        #expect(renewal.isRenewAck && renewal.shareSessionEpoch == 2)
+        #expect(renewal.topics.flatMap(\.partitions).flatMap(\.acknowledgementBatches).map(\.acknowledgeTypes) == [[4]])
+        #expect(!closing.isRenewAck && closing.shareSessionEpoch == -1 && closing.topics.isEmpty)
+    }
+
     @Test func acknowledgementsAreSortedAndARecordsLatestOneCounts() {
         let given: [(Int64, AcknowledgeType)] = [(2, .renew), (1, .accept), (5, .accept), (2, .accept), (3, .reject)]
         let merged = AcknowledgedRun.merged(given.map { AcknowledgedRun(first: $0.0, last: $0.0, type: $0.1) })

@@ -130,12 +130,23 @@ def test_share_groups_are_not_offered_below_their_feature_level(new_node: Callab
     assert "no version of ShareGroupHeartbeat" in node.martlet("consume", "jobs", "--share-group", "workers", status=1)
 
 
-def test_the_benchmark_finishes_every_record_and_deletes_its_group(new_cluster: Callable[..., Cluster]) -> None:
-    node = new_cluster(3).nodes[0]
+def test_consume_reads_from_several_leaders_and_its_acknowledgements_survive_one(new_cluster: Callable[..., Cluster]) -> None:
+    cluster, values = new_cluster(3), [f"v{number}" for number in range(9)]
+    run = cluster.nodes[0].martlet
+    run("topics", "create", "jobs", "--partitions", "3")
+    run("produce", "jobs", "-K:", stdin="".join(f"{value}:{value}\n" for value in values))
+    run("groups", "reset-offsets", "workers", "--share", "--topic", "jobs", "--to-earliest", "--execute")
+    printed = run("consume", "jobs", "--share-group", "workers", "--max", "5")
+    cluster.leader("jobs", 0).kill()
+    printed += run("consume", "jobs", "--share-group", "workers", "--max", "4", "--follow", bootstrap=cluster.address)
+    assert sorted(re.findall(r"(?m)^v\d$", printed)) == values
+
+
+def test_the_benchmark_finishes_every_record_and_deletes_its_group(martlet: Node) -> None:
     for words, lag in ((["--keys", "10"], 0), (["--rate", "500"], 0), (["--release"], 100)):
-        report = json.loads(node.martlet("bench", "queue", "--partitions", "3", "--workers", "3", "--records", "100", *words).splitlines()[0])
+        report = json.loads(martlet.martlet("bench", "queue", "--partitions", "3", "--workers", "3", "--records", "100", *words).splitlines()[0])
         assert report["lag"] == lag and report["ratio"] > 0, report
-    assert "bench-queue" not in node.martlet("groups", "list")
+    assert "bench-queue" not in martlet.martlet("groups", "list")
 
 
 def test_the_worker_of_the_manual_runs(martlet: Node) -> None:

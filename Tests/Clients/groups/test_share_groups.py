@@ -65,6 +65,21 @@ def test_a_retry_waits_and_blocks_only_its_key(martlet: Node, start: Start, libr
     assert martlet.martlet("consume", f"dlq.{name}", "-K:") == "b:bad-b1\n"
 
 
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_read_committed_workers_get_no_aborted_record(martlet: Node, start: Start, library: str) -> None:
+    name = new_queue(martlet, "share.isolation.level=read_committed")
+    worker = start(library, martlet.address, name, name)
+    producer = Producer({"bootstrap.servers": martlet.address, "transactional.id": name})
+    producer.init_transactions(DEADLINE)
+    for value in ("first", "aborted", "last"):
+        producer.begin_transaction()
+        producer.produce(name, value)
+        assert producer.flush(DEADLINE) == 0
+        (producer.abort_transaction if value == "aborted" else producer.commit_transaction)(DEADLINE)
+    until("all records are finished", lambda: "last" in worker.values and is_finished(martlet, name), pause=0.2)
+    assert worker.values == ["first", "last"]
+
+
 def test_java_limits_its_polls_renews_a_lock_and_administers_the_group(martlet: Node, start: Start) -> None:
     name, admin = new_queue(martlet), Java(martlet.address)
     martlet.martlet("produce", name, "--compression", "zstd", stdin="one\nslow\nthree\n")

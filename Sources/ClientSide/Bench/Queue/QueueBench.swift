@@ -52,7 +52,8 @@ package struct QueueBench: Sendable {
             let workers = try (0..<options.workers).map { _ in
                 try KafkaShareConsumer(client, group: group, topics: [options.topic], options: settings)
             }
-            let result = await Task { try await measure(workers, client) }.result
+            let result: Result<Report, any Error>
+            do { result = .success(try await measure(workers, client)) } catch { result = .failure(error) }
             try await Self.each(workers) { await $0.close() }
             var report = try result.get()
             report.lag = try await ShareGroupAdmin(client, group: group).partitions().lag
@@ -161,7 +162,10 @@ package struct QueueBench: Sendable {
         async throws
     {
         try await withThrowingDiscardingTaskGroup { tasks in
-            for worker in workers { tasks.addTask { try await body(worker) } }
+            // A burst of thousands of connections would measure the server's accept queue.
+            for lane in 0..<min(workers.count, 100) {
+                tasks.addTask { for index in stride(from: lane, to: workers.count, by: 100) { try await body(workers[index]) } }
+            }
         }
     }
 }

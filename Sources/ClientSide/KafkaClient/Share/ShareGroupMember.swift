@@ -34,7 +34,15 @@ actor ShareGroupMember {
         running.cancel()
         await running.value
         // If this fails, the coordinator removes the member when its session ends.
-        do throws(KafkaClientError) { _ = try await client.send(request(epoch: -1), to: .coordinator(group)) } catch { return }
+        for _ in 0..<2 {
+            do throws(KafkaClientError) {
+                guard try await client.send(request(epoch: -1), to: .coordinator(group)).errorCode.retriable else { return }
+            } catch {
+                if case .timedOut = error { return }
+            }
+            // The coordinator may have moved since the last heartbeat.
+            await client.doubtView()
+        }
     }
 
     private func sendHeartbeats() async {

@@ -9,7 +9,8 @@ import KafkaProtocol
 /// not count, so that the others cover them.
 struct ShareAssignments {
     /// A large group pauses after each assignment, so that a burst of joins shares a few, and the core stays free for other groups.
-    private static let pausePerEntry: Duration = .microseconds(25)
+    private static let pausePerEntry: Duration = .microseconds(100)
+    private static let pauseMax: Duration = .seconds(2)
     private static let unpacedEntriesMax = 256
     /// A subscription's partitions get fewer members than configured if the assignment would have more entries than this.
     private static let entriesMax = 50_000
@@ -27,7 +28,7 @@ struct ShareAssignments {
             return group.noAssignmentBefore = decision.now + Self.memoryRetryPause
         }
         (group.needsAssignment, group.partitionMembersMin) = (false, settings.partitionMembersMin)
-        let pause = plan.entries > Self.unpacedEntriesMax ? Self.pausePerEntry * plan.entries : .zero
+        let pause = plan.entries > Self.unpacedEntriesMax ? min(Self.pausePerEntry * plan.entries, Self.pauseMax) : .zero
         group.noAssignmentBefore = decision.now + max(pause, plan.changes.isEmpty ? .zero : settings.timing.assignmentInterval)
         guard hasNewEpoch || !plan.changes.isEmpty else { return }
         if !hasNewEpoch { group.raiseEpoch(&decision) }
