@@ -155,6 +155,11 @@ package struct QueueBench: Sendable {
     private func deleteGroup(_ client: KafkaClient) async throws {
         let resets = groupSettings.map { ConfigChange(key: $0.key, value: nil) }
         if !resets.isEmpty { try await GroupConfigAdmin(client, group: group).alter(resets) }
+        // A worker whose leave has timed out stays a member until its session ends.
+        let deadline = ContinuousClock.now + .seconds(70)
+        while .now < deadline, try await client.describeGroups([group]).first?.members.isEmpty == false {
+            try await Task.sleep(for: .seconds(1))
+        }
         try await client.deleteGroup(group)
     }
 
