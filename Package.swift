@@ -115,6 +115,12 @@ let package = Package(
             "Storage",
             ["Environment", "KafkaProtocol", "KafkaRecords", "RecordLog", "Raft", "Replication", "ArchiveFormat", bytes, deque, algorithms]),
         module(
+            "SchemaRegistry",
+            [
+                "Environment", "KafkaProtocol", "KafkaRecords", "RecordFormats", "Authorization", "ClusterMetadata", "COpenSSL", bytes,
+                hashTrees,
+            ]),
+        module(
             "PeerCalls",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Raft", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
@@ -133,13 +139,13 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", logging, bytes, deque,
+                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -175,14 +181,15 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "SchemaRegistry", bytes, deque,
+                algorithms,
             ]),
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "Platform", "PeerCalls", "CConsoleFiles", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         module(
             "Simulator",
@@ -339,7 +346,7 @@ let layers: KeyValuePairs<String, [String]> = [
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
     "State": [
         "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
-        "TransactionCoordinator",
+        "TransactionCoordinator", "SchemaRegistry",
     ],
     "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
@@ -364,7 +371,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "AdminHandlers", "ArchiveRestore",
+    "AdminHandlers", "ArchiveRestore", "SchemaRegistry",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

@@ -106,6 +106,9 @@ extension NodeProblem {
         /// Degraded: A node of another cluster takes this cluster's nodes for its peers. One of the two was probably bootstrapped by
         /// mistake. Remedy: Decide which has your data, and restart the other's nodes with empty data directories and `--join-only`.
         package static let secondCluster = Kind("second_cluster")
+        /// Degraded: A node has been unable to read the schema registry's topic for 10 s. It serves only the schemas that it knows.
+        /// Remedy: Start the nodes with the replicas of `__martlet_schemas`.
+        package static let registryUnavailable = Kind("registry_unavailable")
         /// Degraded: Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage.
         /// Remedy: Put the objects back, or see docs/operate/recovery.md.
         package static let archiveIncomplete = Kind("archive_incomplete")
@@ -145,6 +148,7 @@ extension NodeProblem {
         package static let all: [Kind] = [
             noController, noCoordinator, noLeader, noMajority, underReplicated, tooFewVoters, nodeDown, nodeUnknown, nodesApart,
             staleMetadata, advertisedWrongly, nodeDrained, nodeLeaving, moveStuck, diskFull, limitReached, certificateEnds,
+            registryUnavailable,
             notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
             rebalanceStuck, listenerWaiting, slowDisk, outOfFiles, writesStalled, replicaStalled, transactionStalled, damagedData,
             lostHistory, secondCluster, archiveIncomplete, recoveryPointStalled, erasureOverdue, archiveNotOwned, archiveMisplaced,

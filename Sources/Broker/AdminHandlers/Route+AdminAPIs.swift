@@ -15,7 +15,11 @@ extension Route {
                 leaderWaits: $0.leaderWaits,
                 topicCreator: $0.topicCreator)
         },
-        Route { DeleteTopicsHandler(cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient) },
+        Route {
+            DeleteTopicsHandler(
+                cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient, accessControl: $0.accessControl,
+                registry: $0.shared.registry)
+        },
         Route {
             DescribeTopicPartitionsHandler(
                 localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl)
@@ -33,7 +37,8 @@ extension Route {
         Route {
             DescribeClusterHandler(
                 localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
-                archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
+                archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl,
+                registry: $0.shared.registry, runtime: $0.runtime)
         },
         Route {
             DescribeLogDirsHandler(runtime: $0.runtime, localNode: $0.shared.localNode, cluster: $0.cluster, partitions: $0.partitions)

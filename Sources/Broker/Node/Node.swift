@@ -111,7 +111,8 @@ package final class Node: Sendable {
         gateway = GatewayShared(
             localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
-            problems: problems)
+            problems: problems, registry: HomeCoreRegistry(home: inboxes[LocalNode.owner(of: .metadata, cores: cores)]),
+            servesRegistry: configuration.servesRegistry)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
         (self.history, gate) = (history, PeerGate(history.ledger.current))

@@ -36,6 +36,10 @@ package struct NodeConfiguration: Sendable {
     package var newDirectoryID: UInt64?
     /// Sends the records of published topics to the other system; nil if none is configured.
     package var publisher: (any RecordPublisher)?
+    /// Whether the node serves the schema registry's API.
+    package var servesRegistry = false
+    /// Where the registry parses and compares schemas; nil if it has no threads of its own.
+    package var registryLane: (any Lane)?
     /// Resolves the host names in connection limits; nil: they match no client.
     package var hostLookup: HostLookup?
     /// The first epoch of a transactional producer. Only simulations raise it, to reach the last epoch quickly.

@@ -27,6 +27,8 @@ package final class NodeCore: CoreBody {
     let clusterEpoch: ClusterEpoch
     let archiveFlushes: ArchiveFlushes
     private let steering: ReplicaSteering
+    /// Nil until the node uses the schema registry, and on all cores but the home core. It runs on timers, and needs no turn.
+    private(set) var registry: RegistryHost?
 
     package var index: Int { context.index }
     package var replication: ReplicationCore { context.replication }
@@ -137,6 +139,7 @@ package final class NodeCore: CoreBody {
         try partitions.openAll(of: image)
         engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
+        loadRegistry(of: image)
     }
 
     package func turn(at now: Instant) -> Instant? {
@@ -154,6 +157,18 @@ package final class NodeCore: CoreBody {
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged { replication.featureLevel = image.featureLevel }
         services.metadataChanged(delta, image)
+        loadRegistry(of: image)
+    }
+
+    func startRegistry() -> RegistryHost {
+        let host = registry ?? RegistryHost(context)
+        registry = host
+        return host
+    }
+
+    /// Loads the schemas before a client asks, because the registry's leader may be unavailable by then.
+    private func loadRegistry(of image: MetadataImage) {
+        if context.isHome, gateway.shared.registry.isEnabled, image.topics[RegistryTopic.name] != nil { _ = startRegistry() }
     }
 
     /// Opens the replicas that waited for the metadata to catch up.

@@ -8,7 +8,8 @@ import TransportSecurity
 
 /// TLS for a client listener. A client's principal is derived from its certificate's name and the mapping rules.
 struct ClientTLS: ConnectionSecurity {
-    private let acceptor: TLSAcceptor
+    private var acceptor: TLSAcceptor
+    private let makeAcceptor: @Sendable (HandshakeQueues) -> TLSAcceptor
     private let name: TLSOptions.ClientName
     private let rules: PrincipalRules
 
@@ -27,13 +28,21 @@ struct ClientTLS: ConnectionSecurity {
             guard case .tls(let options) = listener.security, let own = contexts.first(where: { $0.files == options.files }) else {
                 continue
             }
+            let make: @Sendable (HandshakeQueues) -> TLSAcceptor = { [name = listener.name, policy = options.policy] in
+                TLSAcceptor(name: name, contexts: own, policy: policy, queues: $0, patience: limits.handshakeMax, environment: environment)
+            }
             made[listener.name] = ClientTLS(
-                acceptor: TLSAcceptor(
-                    name: listener.name, contexts: own, policy: options.policy, queues: queues, patience: limits.handshakeMax,
-                    environment: environment),
+                acceptor: make(queues), makeAcceptor: make,
                 name: options.clientName, rules: try PrincipalRules(options.clientRules))
         }
         return (made, TLSWatcher(contexts, environment: environment, lane: ThreadLane(name: "certificates")))
+    }
+
+    /// The same certificates and rules, for connections on other event loops.
+    func moved(to loops: any EventLoopGroup) -> ClientTLS {
+        var moved = self
+        moved.acceptor = makeAcceptor(HandshakeQueues(loops))
+        return moved
     }
 
     func secure(_ channel: any Channel, of client: SocketAddress?, secured: @escaping (Principal) throws -> Void) throws {

@@ -23,6 +23,8 @@ final class NodeListeners: CustomStringConvertible {
     private let limits: ConnectionLimits
     /// Reloads the certificates; nil if no listener uses TLS.
     let watcher: TLSWatcher?
+    /// By listener name.
+    let tls: [String: ClientTLS]
     private let needLogin: Set<ListenerName>
     private var listening: [ListenerName: ClientListener] = [:]
     private var isWatching = false
@@ -59,7 +61,7 @@ final class NodeListeners: CustomStringConvertible {
                 security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies,
                 connectionsMax: listener.connectionsMax)
         }
-        watcher = securities.watcher
+        (watcher, tls) = (securities.watcher, securities.byListener)
         needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })
     }
 

@@ -26,6 +26,8 @@ struct ReadyFile {
         var admin: String
         /// The address advertised to other nodes; nil without peers.
         var peer: String?
+        /// The URL of the schema registry; nil if it is off.
+        var schemaRegistry: String?
     }
 
     private static let standardOutput = "-"
@@ -53,7 +55,7 @@ struct ReadyFile {
         let report = Report(
             nodeID: node.configuration.id.rawValue, clusterID: "\(image.clusterID)", pid: getpid(), bootstrap: listeners[0].advertised,
             listeners: listeners, admin: "\(options.admin.tls == nil ? "http" : "https")://\(options.admin.listen)",
-            peer: advertised(Endpoint.peers))
+            peer: advertised(Endpoint.peers), schemaRegistry: options.registry?.url)
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let line = try encoder.encode(report) + Data("\n".utf8)

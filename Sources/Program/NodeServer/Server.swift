@@ -92,6 +92,7 @@ package struct Server {
         configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, unreserved / 2)
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
+        if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
@@ -125,6 +126,7 @@ package struct Server {
         }
         node.gateway.recovery.restrict(false)
         try await listeners.open(node.gateway.connections, connections: connections)
+        let registry = try await openRegistry(of: node, listeners)
         await console?.open(node)
         admin.letsClientsIn()
         MemoryTuning.giveBack()
@@ -151,6 +153,7 @@ package struct Server {
         for task in [returning] + updates { task.cancel() }
         admin.stops()
         await console?.close()
+        try await registry?.close()
         logger.info("stopping: transferring leadership, draining connections, then writing checkpoints")
         let stopBegan = environment.clock.now
         var flush = FinalFlush(node, logger: logger)
@@ -176,6 +179,14 @@ package struct Server {
     private static let stopTime: Duration = .seconds(7)
     /// The checkpoints get at least this long, however long the earlier steps took.
     private static let checkpointTimeMin: Duration = .seconds(1)
+
+    private func openRegistry(of node: Node, _ listeners: NodeListeners) async throws -> RegistryServer? {
+        guard let port = options.registry else { return nil }
+        let server = try await RegistryServer(
+            port.configuration(tls: listeners.tls[port.listener.name]), gateway: node.gateway, logger: quietLogger)
+        logger.info("the schema registry is at \(port.url), with the security of listener \(port.listener.name)")
+        return server
+    }
 
     private func openDisk() throws -> any Disk {
         if options.isEphemeral { return try EphemeralDisk(in: options.dataDirectory) }

@@ -10,11 +10,11 @@ protocol ConsoleChange: Decodable, Sendable {
     /// - Returns: a description of what was done, for the user and for the log.
     func make(_ client: KafkaClient) async throws -> String
     /// Runs before ``make(_:)``, and throws if the change would write records that do not fit their topic's schema.
-    func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws
+    func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws
 }
 
 extension ConsoleChange {
-    func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws {}
+    func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws {}
 }
 
 /// A change that was made only in part. The part that was made is logged, and the request fails.
@@ -110,7 +110,7 @@ enum ConsoleChanges {
         /// Write the text even if the topic has a schema.
         var ignoreSchema: Bool?
 
-        func checkSchemas(_ client: KafkaClient, registry: SchemaRegistry?) async throws {
+        func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws {
             guard ignoreSchema != true else { return }
             try await PlainTextCheck(topic: client.topic(topic), client: client, registry: registry).run(
                 hasKey: key != nil, hasValue: value != nil)

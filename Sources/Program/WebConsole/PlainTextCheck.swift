@@ -11,7 +11,7 @@ struct PlainTextCheck {
 
     let topic: ClusterView.Topic
     let client: KafkaClient
-    let registry: SchemaRegistry?
+    let registry: SchemaCache?
 
     func run(hasKey: Bool, hasValue: Bool) async throws {
         let part: String?

@@ -26,7 +26,7 @@ struct RecordPages {
         let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
         var search = RecordSearch(topic.name, client)
         search.isBackwards = from == "newest" || from == "live"
-        (search.filter, search.decoder) = (try filter(), PageDecoder(topic: topic.name, registry: guest.registry))
+        (search.filter, search.decoder) = (try filter(), PageDecoder(topic: topic.name, registry: guest.schemas(client)))
         (search.decoder.keyFormat, search.decoder.valueFormat) = (try format("keyFormat"), try format("valueFormat"))
         if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
         var lookup = AvailableOffsets(client)

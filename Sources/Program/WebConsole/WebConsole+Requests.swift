@@ -84,7 +84,7 @@ extension WebConsole: ConsoleBackend {
             let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
             do {
                 let done = try await guest.viewer.change { client in
-                    try await change.checkSchemas(client, registry: guest.registry)
+                    try await change.checkSchemas(client, registry: guest.schemas(client))
                     return try await change.make(client)
                 }
                 logger.info("console: \(author) \(done.plain())")

@@ -23,8 +23,12 @@ package actor WebConsole {
         var readOnly: String?
         /// Why the user may not read records; nil if only the cluster's ACLs apply.
         var noRecords: String?
-        /// Shared by all users; nil if none is configured.
-        var registry: SchemaRegistry?
+        /// An outside registry, shared by all users; nil if none is configured.
+        var registry: SchemaCache?
+        var hasBuiltInRegistry = false
+
+        /// The schemas for one page. The built-in registry is read as the user, and anew for each page, so that its ACLs apply.
+        func schemas(_ client: KafkaClient) -> SchemaCache? { registry ?? (hasBuiltInRegistry ? SchemaCache(builtInto: client) : nil) }
     }
 
     /// What a page must know before it shows anything.
@@ -74,7 +78,7 @@ package actor WebConsole {
     private let listenerSetting: String?
     /// The host names that requests may use; nil for any, because a token or TLS keeps other sites out.
     private let hosts: Set<String>?
-    private let registry: SchemaRegistry?
+    private let registry: SchemaCache?
     private var node: Node?
     private var sessions: [String: Session] = [:]
     private var requests = 0
@@ -92,7 +96,7 @@ package actor WebConsole {
                 authorities: console.authorities, authoritiesPassword: console.authoritiesPassword)
         }
         self.target = target
-        registry = console.registry.map(SchemaRegistry.init)
+        registry = console.registry.map(SchemaCache.init)
         mechanisms = console.listener?.login?.mechanisms ?? []
         anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
         let needsSetting = console.listener?.login == nil && !console.tokenAllowsChanges
@@ -125,7 +129,7 @@ package actor WebConsole {
 
     func admit(_ request: ConsoleRequest) throws -> Guest {
         guard var guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
-        guest.registry = registry
+        (guest.registry, guest.hasBuiltInRegistry) = (registry, node?.configuration.servesRegistry == true)
         return guest
     }
 

@@ -46,7 +46,7 @@ public final class ProviderTokens: Sendable {
     /// Whether a token has named an unknown key since the keys were last replaced. The provider may have rotated its keys.
     public var missesKey: Bool { state.withLock(\.misses) }
 
-    func bearer(of token: String, at now: WallTime) throws(TokenRefusal) -> Bearer {
+    package func bearer(of token: String, at now: WallTime) throws(TokenRefusal) -> Bearer {
         guard token.utf8.count <= Self.bytesMax else { throw TokenRefusal("it is larger than \(Self.bytesMax) bytes") }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 3, let signature = WebText.bytes(parts[2]) else { throw TokenRefusal("it is not a signed token (JWT)") }

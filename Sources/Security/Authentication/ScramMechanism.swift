@@ -75,6 +75,12 @@ public struct ScramCredential: Hashable, Sendable {
             serverKey: mechanism.code(of: "Server Key", key: saltedPassword))
     }
 
+    /// Whether this is the credential of a password. It is as slow as salting the password.
+    package func matches(_ password: String, _ mechanism: ScramMechanism) -> Bool {
+        let salted = mechanism.salted(password, salt: salt, iterations: iterations)
+        return isEqual(ScramCredential(mechanism, saltedPassword: salted, salt: salt, iterations: iterations).storedKey, storedKey)
+    }
+
     /// A fake credential for a user that does not exist. No password matches it, and the exchange fails at the same step as for a real
     /// user, so a client cannot find out which users exist.
     /// - Parameter secret: the same on all nodes and at all times, and unknown to clients.

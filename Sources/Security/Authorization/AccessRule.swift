@@ -61,6 +61,16 @@ public struct ResourcePattern: Hashable, Sendable {
 
     public static let cluster = ResourcePattern(.cluster, ResourceType.clusterName)
 
+    /// Kafka's clients fail on a resource type that they do not know. A subject of the schema registry is therefore a topic resource, with
+    /// a name that no topic can have.
+    private static let subjectPrefix = "/subjects/"
+
+    /// - Parameter name: `*` for all subjects.
+    package static func subject(_ name: String, isPrefix: Bool = false) -> ResourcePattern {
+        name == "*"
+            ? ResourcePattern(.topic, subjectPrefix, isPrefix: true) : ResourcePattern(.topic, subjectPrefix + name, isPrefix: isPrefix)
+    }
+
     /// Covers every resource of its type.
     public var isEverything: Bool { !isPrefix && name.text == "*" }
 
@@ -80,6 +90,10 @@ extension ResourcePattern: Comparable {
 extension ResourcePattern: CustomStringConvertible {
     public var description: String {
         if type == .cluster { return "the cluster" }
+        if type == .topic, name.text.hasPrefix(Self.subjectPrefix) {
+            return self == .subject("*")
+                ? "every subject" : "subject \(name.text.dropFirst(Self.subjectPrefix.count))\(isPrefix ? "..." : "")"
+        }
         return isEverything ? "every \(type)" : "\(type) \(name.text)\(isPrefix ? "..." : "")"
     }
 }

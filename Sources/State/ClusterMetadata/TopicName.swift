@@ -20,8 +20,13 @@ package enum TopicName {
         String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
     }
 
-    /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and reserves the names.
+    /// Whether clients can neither write to the topic nor create it automatically.
     package static func isInternal(_ name: String) -> Bool {
+        name.utf8.first == UInt8(ascii: "_") && (isReserved(name) || name == RegistryTopic.name)
+    }
+
+    /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and reserves the names.
+    package static func isReserved(_ name: String) -> Bool {
         ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
     }
 

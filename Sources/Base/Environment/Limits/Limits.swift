@@ -16,6 +16,7 @@ public struct Limits: Sendable {
     public var snapshots = SnapshotLimits()
     public var archive = ArchiveLimits()
     public var seaweedmq = PublishingLimits()
+    public var schemaRegistry = RegistryLimits()
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()

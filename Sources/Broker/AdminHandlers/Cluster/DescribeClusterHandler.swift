@@ -1,3 +1,5 @@
+import SchemaRegistry
+import NIOCore
 import ClusterHealth
 import ClusterMetadata
 import Environment
@@ -12,6 +14,7 @@ import TieredStorage
 /// - v1: brokers or controllers (KIP-919). Every Martlet node is both, and has only broker endpoints.
 /// - v2: on request, also fenced brokers (KIP-1073): nodes that have long been unresponsive, or that serve no client.
 /// - On request: this node's own status (`IncludeNode`, a Martlet extension).
+/// - On request: serves a request of the schema registry's REST API instead (`RegistryTarget`, a Martlet extension).
 /// - On request: begins or continues a flush of the archive (`ArchiveFlushId`, a Martlet extension).
 struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
@@ -25,6 +28,8 @@ struct DescribeClusterHandler: RequestHandler {
     let health: NodeHealth
     let cluster: ClusterState
     let accessControl: AccessControl
+    let registry: RegistryGate
+    let runtime: CoreRuntime
 
     static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
         // Any client may see the nodes' addresses, but a node's status requires Describe on the cluster.
@@ -36,6 +41,7 @@ struct DescribeClusterHandler: RequestHandler {
     }
 
     func handle(_ message: DescribeClusterRequest, _ request: Request) {
+        if registry.isEnabled, !message.registryTarget.isEmpty { return serveRegistry(message, request) }
         var response = DescribeClusterResponse()
         switch message.endpointType {
         case 1: break
@@ -60,6 +66,19 @@ struct DescribeClusterHandler: RequestHandler {
         if message.includeNode { describe(cluster.metadata, in: &response) }
         if message.archiveFlushId != 0 { flushArchive(message.archiveFlushId, in: &response) }
         request.respond(response)
+    }
+
+    /// The commands and the console thus reach the registry with the address and the credentials that they already have.
+    private func serveRegistry(_ message: DescribeClusterRequest, _ request: Request) {
+        _ = runtime.ask { respond in
+            registry.serve(message.registryMethod, message.registryTarget, body: message.registryBody, from: RegistryCaller(of: request)) {
+                reply in
+                respond(.with { ($0.registryStatus, $0.registryBody) = (Int16(clamping: reply.status), ByteBuffer(string: reply.body)) })
+            }
+            return {}
+        } done: { (response: DescribeClusterResponse) in
+            request.respond(response)
+        }
     }
 
     /// Lists every topic that uploads records, so that the client can tell which partitions no node has flushed.

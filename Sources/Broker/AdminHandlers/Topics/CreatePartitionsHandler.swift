@@ -20,9 +20,15 @@ struct CreatePartitionsHandler: RequestHandler {
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout CreatePartitionsRequest, for access: Access) -> Admission<CreatePartitionsResponse> {
-        .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { response, withheld in
-            response.results += withheld.map { result($0.name, .topicAuthorizationFailed, nil) }
+        var denied = access.withhold(from: &message.topics, .alter, on: .topic, name: \.name).map {
+            result($0.name, .topicAuthorizationFailed, nil)
         }
+        message.topics.removeAll { topic in
+            guard topic.name == RegistryTopic.name else { return false }
+            denied.append(result(topic.name, .invalidPartitions, "The schema registry's topic must keep its one partition"))
+            return true
+        }
+        return .without(denied) { response, denied in response.results += denied }
     }
 
     func handle(_ message: CreatePartitionsRequest, _ request: Request) {

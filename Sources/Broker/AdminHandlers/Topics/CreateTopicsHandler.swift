@@ -43,7 +43,20 @@ struct CreateTopicsHandler: RequestHandler {
                 return true
             }
         }
+        let isTrial = message.validateOnly
+        message.topics.removeAll { topic in
+            guard topic.name == RegistryTopic.name, !isTrial, !restoresRegistry(topic, access) else { return false }
+            denied.append(failure(topic.name, .invalidTopic, "Topic name is invalid: '\(topic.name)' is reserved for the schema registry"))
+            return true
+        }
         return .without(denied) { response, denied in response.topics += denied }
+    }
+
+    /// A restore creates the registry's topic as the earlier cluster had it.
+    private static func restoresRegistry(_ topic: CreateTopicsRequest.CreatableTopic, _ access: Access) -> Bool {
+        let configs = Dictionary(topic.configs.map { ($0.name, $0.value ?? "") }) { $1 }
+        return access.hasOnCluster(.alter) && topic.numPartitions == 1 && RegistryTopic.problem(with: configs) == nil
+            && access.metadata.featureLevel >= FeatureLevel.schemaRegistry
     }
 
     func handle(_ message: CreateTopicsRequest, _ request: Request) {

@@ -17,6 +17,8 @@ struct DeleteTopicsHandler: RequestHandler {
     let cluster: ClusterState
     let quotas: QuotaEnforcer
     let controllerClient: ControllerClient
+    let accessControl: AccessControl
+    let registry: RegistryGate
 
     private typealias TopicResult = DeleteTopicsResponse.DeletableTopicResult
 
@@ -62,8 +64,9 @@ struct DeleteTopicsHandler: RequestHandler {
         let charge = MutationCharge(request, quotas: quotas, strictSince: 5)
         let throttled = charge.reserve(&selectors) { cluster.metadata.topic($0)?.partitions.count ?? 0 }
         refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
+        let mayDeleteRegistry = !registry.isEnabled && accessControl.access(of: request).hasOnCluster(.alter)
         controllerClient.perform { [selectors] image in
-            image.deleteTopics(selectors)
+            mayDeleteRegistry ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)
         } done: { [selectors, refused] result in
             charge.settle(result) { $0.partitions.count }
             switch result {

@@ -19,7 +19,11 @@ package struct Access {
 
     /// Whether the operation is allowed. A denial is recorded for the operator.
     package func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
-        rights.areAll || rights.allow(operation, on: type, name) || !refuses(operation, on: type, name)
+        if rights.areAll { return true }
+        guard rights.allow(operation, on: type, name) || !refuses(operation, on: type, name) else { return false }
+        // The registry's topic has the schemas of all subjects. Only a user who could grant itself their ACLs may read or change it.
+        let isDescribing = operation == .describe || operation == .describeConfigs
+        return type != .topic || isDescribing || !name.hasSameBytes(as: RegistryTopic.name) || allowsOnCluster(.alter)
     }
 
     package func allowsOnCluster(_ operation: AccessOperation) -> Bool { allows(operation, on: .cluster, ResourceType.clusterName) }

@@ -29,6 +29,7 @@ package final class GatewayShared: Sendable {
     let failedLogins = FailedLogins()
     package let refusals: Refusals
     package let quotas: QuotaMeter
+    package let registry: RegistryGate
     let fetchSessions: FetchSessions
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
@@ -39,7 +40,7 @@ package final class GatewayShared: Sendable {
     package init(
         _ localNode: LocalNode, metadata: MetadataCell, leaders: LeaderTable, nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
-        release: String = "", problems: NodeProblems = NodeProblems()
+        release: String = "", problems: NodeProblems = NodeProblems(), registry: (any RegistryBackend)? = nil, servesRegistry: Bool = false
     ) {
         let (environment, limits, mutant) = (localNode.environment, localNode.limits, localNode.mutant)
         (self.localNode, self.metadata, self.leaders, self.peerClient, self.peers) = (localNode, metadata, leaders, peerClient, peers)
@@ -47,6 +48,7 @@ package final class GatewayShared: Sendable {
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
+        self.registry = RegistryGate(localNode, metadata: metadata, refusals: refusals, backend: registry, isEnabled: servesRegistry)
         self.archive = ArchiveStanding(environment, limits: limits.archive)
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])

@@ -8,6 +8,7 @@ struct TopicPolicies {
     struct Policy {
         var settings: TopicSettings
         var records: TopicRecordPolicy
+        var schemas: SchemaValidation?
     }
 
     private var policies: [KafkaUUID: Policy] = [:]
@@ -20,7 +21,7 @@ struct TopicPolicies {
         }
         if let known = policies[topic.id] { return known }
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
-        let policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
+        let policy = Policy(settings: settings, records: TopicRecordPolicy(settings), schemas: SchemaValidation(topic.configs))
         policies[topic.id] = policy
         return policy
     }

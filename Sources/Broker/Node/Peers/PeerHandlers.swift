@@ -43,6 +43,11 @@ struct PeerHandlers: Sendable {
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(FitnessReport.self) { report, peer in home.post { $0.diskWatch?.receive(report, from: peer) } }
         table.add(ArchiveFlushCall.self) { flushArchive($0, respond: $2) }
+        table.add(RegistryFetchCall.self) { call, _, respond in
+            cores[owner(of: call.group)].post { RegistryLog($0.context).serve(call, respond: respond) }
+        }
+        table.add(RegistryWriteCall.self) { call, _, respond in home.post { $0.startRegistry().handle(call, respond: respond) } }
+        table.add(RegistryChangeReport.self) { _, _ in home.post { $0.registry?.follower.refresh() } }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }

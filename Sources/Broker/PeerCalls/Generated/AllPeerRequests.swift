@@ -25,6 +25,9 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
     ArchiveFlushCall.self,  // 180
+    RegistryFetchCall.self,  // 190
+    RegistryWriteCall.self,  // 191
+    RegistryChangeReport.self,  // 192
     HistoryReport.self,  // 200
     ReplicaHistoriesCall.self,  // 201
 ]

@@ -1,3 +1,5 @@
+import KafkaRecords
+import RecordFormats
 package import KafkaClient
 package import NIOCore
 
@@ -26,5 +28,13 @@ package enum RecordRuns {
             lines.writeInteger(UInt8(ascii: "\n"))
         }
         return lines
+    }
+
+    /// Whether any value may have a schema id: in its first bytes, or in a header.
+    package static func mayHaveSchemas(_ records: ArraySlice<ConsumerRecord>) -> Bool {
+        let header = EncodedField.schemaHeader(isKey: false).utf8
+        return records.contains { record in
+            record.value?.readableBytesView.first == 0 || record.headers.contains { $0.name.readableBytesView.elementsEqual(header) }
+        }
     }
 }

@@ -18,8 +18,10 @@ final class AdminConnection: ChannelDuplexHandler {
     /// How long the client has to read the last response and close.
     private static let farewellMax: Duration = .seconds(2)
 
-    private let router: AdminRouter
-    private let hasCertificate: Bool
+    private let router: any HTTPRouter
+    private let certificate: AdminRequest.Certificate
+    private let address: String
+    private let isLocal: Bool
     /// The request that is being read.
     private var partial: (request: AdminRequest, head: HTTPRequestHead)?
     /// Pipelined requests that have not been handled yet.
@@ -36,9 +38,10 @@ final class AdminConnection: ChannelDuplexHandler {
     private var consoleResponse: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
-    init(_ router: AdminRouter, hasCertificate: Bool) {
+    init(_ router: any HTTPRouter, from client: SocketAddress?, certificate: AdminRequest.Certificate) {
         self.router = router
-        self.hasCertificate = hasCertificate
+        self.certificate = certificate
+        (address, isLocal) = (client?.ipAddress ?? "", client?.isLoopback ?? false)
     }
 
     func handlerAdded(context: ChannelHandlerContext) { close(context, in: router.limits.idleMax) }
@@ -57,8 +60,8 @@ final class AdminConnection: ChannelDuplexHandler {
         guard !isEnding else { return }
         switch unwrapInboundIn(data) {
         case .head(let head):
-            var request = AdminRequest(
-                head.method, head.uri, isLocal: context.remoteAddress?.isLoopback ?? false, hasCertificate: hasCertificate)
+            var request = AdminRequest(head.method, head.uri, isLocal: isLocal)
+            (request.address, request.certificate) = (address, certificate)
             request.authorization = head.headers.first(name: "Authorization")
             request.headers = head.headers
             // The console's short timeout is for idle connections. It must not cut off a slow request body.
@@ -70,6 +73,7 @@ final class AdminConnection: ChannelDuplexHandler {
             let bytesMax = isOfConsole ? router.limits.consoleBodyBytesMax : router.limits.bodyBytesMax
             let room = bytesMax + 1 - (partial?.request.body.readableBytes ?? 0)
             if var taken = bytes.readSlice(length: min(room, bytes.readableBytes)) { partial?.request.body.writeBuffer(&taken) }
+            hold(partial?.request.body.readableBytes ?? 0, context)
         case .end:
             guard let (request, head) = partial else { violated("a request must start with its head") }
             partial = nil
@@ -122,6 +126,7 @@ final class AdminConnection: ChannelDuplexHandler {
         close(context, in: router.limits.idleMax)
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
         head.headers.add(name: "Date", value: Self.date())
+        hold(response.body.readableBytes, context)
         if let events = response.events { return stream(events, head, to: request, context) }
         head.headers.add(name: "Content-Length", value: "\(response.body.readableBytes)")
         head.headers.add(name: "Connection", value: isEnding ? "close" : "keep-alive")
@@ -168,6 +173,7 @@ final class AdminConnection: ChannelDuplexHandler {
 
     private func goOn(_ context: ChannelHandlerContext) {
         isResponding = false
+        hold(partial?.request.body.readableBytes ?? 0, context)
         if isEnding {
             // Half-close and let the client close first. Closing with unread input could make the client lose the response.
             context.close(mode: .output, promise: nil)
@@ -181,6 +187,12 @@ final class AdminConnection: ChannelDuplexHandler {
         guard isReadHeldBack else { return }
         isReadHeldBack = false
         context.read()
+    }
+
+    private func hold(_ bytes: Int, _ context: ChannelHandlerContext) {
+        for channel in router.slots.value.hold(bytes, for: context.channel, within: router.limits.heldBytesMax) {
+            channel.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
+        }
     }
 
     private func close(_ context: ChannelHandlerContext, in duration: Duration) {

@@ -12,6 +12,8 @@ package struct AdminLimits: Sendable {
     package var bodyBytesMax = 1 << 10
     /// The same for the console, which sends records and the offsets of whole groups.
     package var consoleBodyBytesMax = 1 << 20
+    /// Bytes that all connections hold of request bodies and unread responses. At the limit, those that hold the most are closed.
+    package var heldBytesMax = 256 << 20
     /// Concurrent live pages of the console, each with its own connection. Further ones get status 503.
     package var streamsMax = 24
     /// The idle timeout after a console response. It is short because a browser opens six connections, which count toward the limit.

@@ -8,12 +8,14 @@ final class AdminListener: ChannelInboundHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
 
+    private let name: String
     private let connectionsMax: Int
     private let slots: NIOLoopBoundBox<AdminSlots>
     private let logger: Logger
     private let logged = LogLimiter<String>(per: .seconds(600), keysMax: 256)
 
-    init(connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>, logger: Logger) {
+    init(_ name: String, connectionsMax: Int, slots: NIOLoopBoundBox<AdminSlots>, logger: Logger) {
+        self.name = name
         self.connectionsMax = connectionsMax
         self.slots = slots
         self.logger = logger
@@ -24,7 +26,7 @@ final class AdminListener: ChannelInboundHandler {
         if slots.value.count >= connectionsMax, let evicted = slots.value.evict() {
             evicted.channel.pipeline.fireUserInboundEventTriggered(AdminEviction.Event())
             if logged.admit(evicted.address, at: .origin + .nanoseconds(NIODeadline.now().uptimeNanoseconds)) != nil {
-                logger.warning("admin HTTP: closed a connection from \(evicted.address) to stay within \(connectionsMax) connections")
+                logger.warning("\(name): closed a connection from \(evicted.address) to stay within \(connectionsMax) connections")
             }
         }
         slots.value.add(connection)

@@ -1,8 +1,17 @@
+import Gateway
 import NIOCore
 import NIOHTTP1
 
 /// An admin request, and what is known about its client.
 struct AdminRequest: Sendable {
+    /// What the TLS handshake has shown of the client.
+    enum Certificate: Equatable {
+        case absent
+        /// The admin port does not tell its clients apart.
+        case verified
+        case of(Principal)
+    }
+
     var method: HTTPMethod
     /// Still percent-encoded.
     var path: String
@@ -13,8 +22,11 @@ struct AdminRequest: Sendable {
     var body = ByteBuffer()
     /// Whether the request comes from this machine.
     var isLocal: Bool
-    /// Whether the client presented a verified certificate.
-    var hasCertificate: Bool
+    /// The client's IP address.
+    var address = ""
+    var certificate: Certificate
+
+    var hasCertificate: Bool { certificate != .absent }
 
     var isForConsole: Bool { path.hasPrefix(AdminPage.console) }
 
@@ -27,7 +39,7 @@ struct AdminRequest: Sendable {
     init(_ method: HTTPMethod, _ target: String, isLocal: Bool, hasCertificate: Bool = false) {
         self.method = method
         self.isLocal = isLocal
-        self.hasCertificate = hasCertificate
+        certificate = hasCertificate ? .verified : .absent
         var target = Substring(target)
         // A request through a proxy has an absolute URL as its target (RFC 9112, 3.2.2).
         if !target.hasPrefix("/"), let scheme = target.firstRange(of: "://") {

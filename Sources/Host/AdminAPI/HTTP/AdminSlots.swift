@@ -18,10 +18,12 @@ struct AdminSlots {
         var activity = Activity.waiting
         /// Higher for a more recent change of activity.
         var serial: UInt64
+        var bytes = 0
     }
 
     private var slots: [ObjectIdentifier: Slot] = [:]
     private var serial: UInt64 = 0
+    private var heldBytes = 0
 
     var count: Int { slots.count }
     var channels: [any Channel] { slots.values.map(\.channel) }
@@ -31,7 +33,22 @@ struct AdminSlots {
         slots[ObjectIdentifier(channel)] = Slot(channel: channel, address: channel.remoteAddress?.ipAddress ?? "", serial: serial)
     }
 
-    mutating func remove(_ channel: any Channel) { slots[ObjectIdentifier(channel)] = nil }
+    mutating func remove(_ channel: any Channel) { heldBytes -= slots.removeValue(forKey: ObjectIdentifier(channel))?.bytes ?? 0 }
+
+    /// Notes how much a connection now holds.
+    /// - Returns: the other connections that must be closed to stay within the limit.
+    mutating func hold(_ bytes: Int, for channel: any Channel, within limit: Int) -> [any Channel] {
+        guard let index = slots.index(forKey: ObjectIdentifier(channel)) else { return [] }
+        heldBytes += bytes - slots.values[index].bytes
+        slots.values[index].bytes = bytes
+        var evicted: [any Channel] = []
+        while heldBytes > max(limit, bytes), let largest = slots.values.filter({ $0.channel !== channel }).max(by: { $0.bytes < $1.bytes })
+        {
+            remove(largest.channel)
+            evicted.append(largest.channel)
+        }
+        return evicted
+    }
 
     mutating func note(_ activity: Activity, of channel: any Channel) {
         serial += 1

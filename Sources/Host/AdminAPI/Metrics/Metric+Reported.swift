@@ -5,7 +5,10 @@ extension Metric {
     static let adminRequests = Metric(
         .counter, "martlet_admin_requests_total", "page", "status", help: "Requests to the admin HTTP port, by page and HTTP status.")
 
-    static let reported = [logLines, adminRequests]
+    static let registryRequests = Metric(
+        .counter, "martlet_schema_registry_requests_total", "status", help: "Requests to the schema registry's HTTP port, by status.")
+
+    static let reported = [logLines, adminRequests, registryRequests]
 
     private static let byName = Dictionary(uniqueKeysWithValues: reported.map { ($0.name, $0) })
 

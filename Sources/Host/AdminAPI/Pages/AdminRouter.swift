@@ -5,7 +5,7 @@ import Platform
 import Synchronization
 
 /// Tracks the node's lifecycle stage and handles admin requests. Thread-safe.
-final class AdminRouter: Sendable {
+final class AdminRouter: HTTPRouter {
     enum Stage: Sendable {
         /// The node is looking for its cluster, or loading its data from disk.
         case starting

@@ -40,7 +40,8 @@ struct ConnectedCluster: RestoreCluster, Sendable {
             }
             var settings: [String: String] = [:]
             for config in try await client.nodeConfigs(nil) { settings[config.name] = config.value }
-            let topics = Dictionary(view.topics.filter { !$0.isInternal }.map { ($0.name, "\($0.id)") }) { first, _ in first }
+            let topics = Dictionary(view.topics.filter { !TopicName.isReserved($0.name) }.map { ($0.name, "\($0.id)") }) { first, _ in first
+            }
             let isOutdated = accounts.flatMap(\.account.problems).contains { $0.kind == NodeProblem.Kind.archiveAhead.rawValue }
             return RestoreTarget(
                 clusterID: clusterID, nodes: accounts.map(\.node), featureLevel: level, settings: settings, topics: topics,

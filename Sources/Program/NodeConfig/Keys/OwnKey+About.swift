@@ -64,10 +64,18 @@ extension OwnKey {
             About(
                 "file", "tls.ca, or else the system's trusted CAs", allowed: "the path of a PEM file",
                 "The CAs that issue the certificates of the web console's listener.")
+        case .registryListen:
+            About(
+                "host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:8081, or off",
+                "Turns the built-in schema registry on, and serves its REST API at this address.")
+        case .registryListener:
+            About(
+                "name", nil, allowed: "the name of a client listener",
+                "The client listener whose TLS and authentication the schema registry uses. By default it is the most secure one.")
         case .registryURL:
             About(
                 "url", nil, allowed: "http://HOST:PORT or https://HOST:PORT, optionally with a path",
-                "The schema registry with which the web console decodes Avro, Protobuf and JSON Schema records.")
+                "An outside schema registry with which the web console decodes records, in place of the built-in one.")
         case .registryUser:
             About("name", nil, allowed: "a user name or an API key", "The user for HTTP basic authentication to the schema registry.")
         case .registryPasswordFile:

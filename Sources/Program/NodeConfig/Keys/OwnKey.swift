@@ -15,6 +15,8 @@ package enum OwnKey: String, CaseIterable {
     case registryUser = "console.schema-registry.user"
     case registryPasswordFile = "console.schema-registry.password-file"
     case registryCA = "console.schema-registry.ca"
+    case registryListen = "schema-registry.listen"
+    case registryListener = "schema-registry.listener"
     case advertised
     case peers
     case peerListen = "peer-listen"

@@ -28,6 +28,7 @@ extension ServeOptions {
                 "node.id cannot be \(node.id): the listeners in \(singleAddress.name) present the whole cluster as the broker with that id")
         }
         var sockets = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
+        if let registry { sockets.append((OwnKey.registryListen.rawValue, registry.listen)) }
         if let peers = try peerAddresses() { sockets.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
         for (index, socket) in sockets.enumerated() {
             guard let other = sockets[..<index].first(where: { $0.1.collides(with: socket.1) }) else { continue }

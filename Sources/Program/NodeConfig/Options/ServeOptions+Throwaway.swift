@@ -19,6 +19,7 @@ extension ServeOptions {
             console?.listener = listener
         }
         admin.listen = try assigned(admin.listen, .adminListen)
+        if let address = registry?.listen { registry?.listen = try assigned(address, .registryListen) }
         if let address = peerListen { peerListen = try assigned(address, .peerListen) }
         if peerAdvertised?.port == 0, let port = try peerAddresses()?.listen.port { peerAdvertised?.port = port }
     }

@@ -20,6 +20,8 @@ package struct ServeOptions {
     package var admin = AdminOptions()
     /// Nil if the console is disabled.
     package var console: ConsoleOptions?
+    /// Nil if the schema registry is off.
+    package var registry: RegistryPortOptions?
     /// The nodes that bootstrap the cluster, which need not include this one. Empty for a single-node cluster.
     package var peers = PeerList()
     /// The bind address for other nodes. For the default, see ``peerAddresses()``.
@@ -85,6 +87,8 @@ package struct ServeOptions {
         }
         admin = try settings.admin()
         console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
+        registry = try RegistryPortOptions(effective, listeners)
+        node.servesRegistry = registry != nil
         warnings += settings.warnings
         files = settings.files
         let idle = (node.settings.keys.filter { BrokerConfigs.definition($0)?.effect == .stored } + kafkaOnly).sorted()
@@ -119,6 +123,7 @@ package struct ServeOptions {
         case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
         case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
         case .consoleListener, .consoleCA, .registryURL, .registryUser, .registryPasswordFile, .registryCA: break  // And ConsoleOptions.
+        case .registryListen, .registryListener: break  // RegistryPortOptions.
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)

@@ -45,6 +45,8 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.adminSecurity)) var adminSecurity: String?
     @Option(help: .about(.consoleListener)) var consoleListener: String?
     @Option(help: .about(.consoleCA), completion: .file()) var consoleCa: String?
+    @Option(help: .about(.registryListen)) var schemaRegistryListen: String?
+    @Option(help: .about(.registryListener)) var schemaRegistryListener: String?
     @Option(help: .about(.registryURL)) var consoleSchemaRegistryUrl: String?
     @Option(help: .about(.registryUser)) var consoleSchemaRegistryUser: String?
     @Option(help: .about(.registryPasswordFile), completion: .file()) var consoleSchemaRegistryPasswordFile: String?
@@ -102,6 +104,7 @@ struct Serve: AsyncParsableCommand {
             (.archiveKMSKey, archiveKmsKey), (.leaderReturnDelay, leaderReturnDelayMs),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
             (.acceptDataLoss, acceptDataLoss ? "true" : nil), (.joinOnly, joinOnly ? "true" : nil),
+            (.registryListen, schemaRegistryListen), (.registryListener, schemaRegistryListener),
             (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),
             (.registryPasswordFile, consoleSchemaRegistryPasswordFile), (.registryCA, consoleSchemaRegistryCa),
         ]

@@ -1,6 +1,7 @@
 // Made by schema-compiler from Schemas/DescribeCluster.schema. Do not edit: change the schema and run it again.
 
 public import KafkaProtocol
+public import NIOCore
 
 /// Tells the cluster's id, brokers and controller. The fields with tags from 10000 on are Martlet's, and tell of the node that answers:
 /// other servers do not read what asks for them.
@@ -22,6 +23,12 @@ public struct DescribeClusterRequest: RequestMessage {
     public var includeNode: Bool = false
     /// All versions, tag 10040.
     public var archiveFlushId: Int64 = 0
+    /// All versions, tag 10100.
+    public var registryMethod: String = ""
+    /// All versions, tag 10101.
+    public var registryTarget: String = ""
+    /// All versions, tag 10102.
+    public var registryBody: ByteBuffer = ByteBuffer()
 
     public init() {}
 
@@ -37,6 +44,12 @@ public struct DescribeClusterRequest: RequestMessage {
                 self.includeNode = try reader.bool()
             case 10040:
                 self.archiveFlushId = try reader.int64()
+            case 10100:
+                self.registryMethod = try reader.string(true)
+            case 10101:
+                self.registryTarget = try reader.string(true)
+            case 10102:
+                self.registryBody = try reader.bytes(true)
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -53,6 +66,12 @@ public struct DescribeClusterRequest: RequestMessage {
         if hasIncludeNode { tags += 1 }
         let hasArchiveFlushId = self.archiveFlushId != 0
         if hasArchiveFlushId { tags += 1 }
+        let hasRegistryMethod = self.registryMethod != ""
+        if hasRegistryMethod { tags += 1 }
+        let hasRegistryTarget = self.registryTarget != ""
+        if hasRegistryTarget { tags += 1 }
+        let hasRegistryBody = self.registryBody != ByteBuffer()
+        if hasRegistryBody { tags += 1 }
         writer.tagCount(tags)
         if hasIncludeNode {
             let mark = writer.beginTag(10000)
@@ -62,6 +81,21 @@ public struct DescribeClusterRequest: RequestMessage {
         if hasArchiveFlushId {
             let mark = writer.beginTag(10040)
             writer.int64(self.archiveFlushId)
+            writer.endTag(mark)
+        }
+        if hasRegistryMethod {
+            let mark = writer.beginTag(10100)
+            writer.string(self.registryMethod, true)
+            writer.endTag(mark)
+        }
+        if hasRegistryTarget {
+            let mark = writer.beginTag(10101)
+            writer.string(self.registryTarget, true)
+            writer.endTag(mark)
+        }
+        if hasRegistryBody {
+            let mark = writer.beginTag(10102)
+            writer.bytes(self.registryBody, true)
             writer.endTag(mark)
         }
     }

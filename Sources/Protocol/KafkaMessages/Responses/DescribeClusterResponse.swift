@@ -1,6 +1,7 @@
 // Made by schema-compiler from Schemas/DescribeCluster.schema. Do not edit: change the schema and run it again.
 
 public import KafkaProtocol
+public import NIOCore
 
 /// Tells the cluster's id, brokers and controller. The fields with tags from 10000 on are Martlet's, and tell of the node that answers:
 /// other servers do not read what asks for them.
@@ -71,6 +72,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var archiveFlushWaiting: Int32 = -1
     /// All versions, tag 10041.
     public var archiveFlushed: [FlushedPartitions] = []
+    /// All versions, tag 10100.
+    public var registryStatus: Int16 = 0
+    /// All versions, tag 10102.
+    public var registryBody: ByteBuffer = ByteBuffer()
 
     public init() {}
 
@@ -168,6 +173,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.archiveFlushed = []
                 self.archiveFlushed.reserveCapacity(archiveFlushedCount)
                 for _ in 0..<archiveFlushedCount { self.archiveFlushed.append(try FlushedPartitions(from: &reader, version: version)) }
+            case 10100:
+                self.registryStatus = try reader.int16()
+            case 10102:
+                self.registryBody = try reader.bytes(true)
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -230,6 +239,10 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasArchiveFlushWaiting { tags += 1 }
         let hasArchiveFlushed = !self.archiveFlushed.isEmpty
         if hasArchiveFlushed { tags += 1 }
+        let hasRegistryStatus = self.registryStatus != 0
+        if hasRegistryStatus { tags += 1 }
+        let hasRegistryBody = self.registryBody != ByteBuffer()
+        if hasRegistryBody { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -350,6 +363,16 @@ public struct DescribeClusterResponse: ThrottledResponse {
             let mark = writer.beginTag(10041)
             writer.arrayCount(self.archiveFlushed.count, true)
             for index in self.archiveFlushed.indices { self.archiveFlushed[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasRegistryStatus {
+            let mark = writer.beginTag(10100)
+            writer.int16(self.registryStatus)
+            writer.endTag(mark)
+        }
+        if hasRegistryBody {
+            let mark = writer.beginTag(10102)
+            writer.bytes(self.registryBody, true)
             writer.endTag(mark)
         }
     }

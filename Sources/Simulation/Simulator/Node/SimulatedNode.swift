@@ -101,6 +101,7 @@ final class SimulatedNode {
             key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, archive: world.archive, trace: world.trace,
             random: random.fork(), slowdown: slowdown)
         configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
+        configuration.servesRegistry = true
         let node = try Node(
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {

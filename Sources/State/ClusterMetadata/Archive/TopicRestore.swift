@@ -70,7 +70,8 @@ package struct TopicRestore: Sendable {
         }
         // One partition after another, because each probes concurrently. Normally the listing leaves nothing to probe.
         let found = try zip(all, histories).map { at, history in
-            let ends = points[at.topic].ends
+            // The registry keeps all its records: one that another partition has before the point may use a schema from just after it.
+            let ends = entries[at.topic].topic.name == RegistryTopic.name ? nil : points[at.topic].ends
             return try part(
                 history, listed: entries[at.topic].listed[Int32(at.index)] ?? [],
                 recoveryEnd: ends.map { at.index < $0.count ? $0[at.index] : 0 }, ownerEpoch: epoch, options, in: store)

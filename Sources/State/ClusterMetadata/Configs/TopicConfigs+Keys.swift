@@ -24,6 +24,23 @@ extension TopicConfigs {
     package static let compressionZstdLevel = key(
         "compression.zstd.level", .int, "3", .within(-131_072, 22), broker: "compression.zstd.level",
         "The compression level when compression.type is zstd.")
+    static let keySchemaValidation = key(
+        "confluent.key.schema.validation", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
+        "Reject records whose key has no schema id of its subject in the built-in schema registry. Null keys are accepted.")
+    static let keySubjectStrategy = key(
+        "confluent.key.subject.name.strategy", .string, SchemaValidation.Strategy.topicName.rawValue,
+        .oneOf(SchemaValidation.Strategy.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
+        "How schema validation names the subject of a key.")
+    static let valueSchemaValidation = key(
+        "confluent.value.schema.validation", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
+        "Reject records whose value has no schema id of its subject in the built-in schema registry. Null values are accepted.")
+    static let valueSubjectStrategy = key(
+        "confluent.value.subject.name.strategy", .string, SchemaValidation.Strategy.topicName.rawValue,
+        .oneOf(SchemaValidation.Strategy.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
+        "How schema validation names the subject of a value.")
+    static let payloadSchemaValidation = key(
+        "schema.validation.payload", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
+        "Schema validation also decodes each key or value that it checks, and rejects those that do not match their schema.")
     package static let deleteRetentionMilliseconds = key(
         "delete.retention.ms", .long, "86400000", .atLeast(0), broker: "log.cleaner.delete.retention.ms",
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
@@ -100,6 +117,8 @@ extension TopicConfigs {
         "The time after which a new segment is rolled even if the current one is not full.")
 
     static let honoured: [Definition] = [
+        keySchemaValidation.definition, keySubjectStrategy.definition, valueSchemaValidation.definition, valueSubjectStrategy.definition,
+        payloadSchemaValidation.definition,
         archiveOrigin.definition, cleanupPolicy.definition, compressionGzipLevel.definition, compressionLz4Level.definition,
         compressionType.definition, compressionZstdLevel.definition, deleteRetentionMilliseconds.definition, indexIntervalBytes.definition,
         localRetentionBytes.definition, localRetentionMilliseconds.definition, maxCompactionLagMilliseconds.definition,

@@ -1,3 +1,5 @@
+import Environment
+
 /// The topic settings: all of Kafka 4.2, some of later releases, and Martlet's own.
 package enum TopicConfigs {
     /// A topic's setting, and where its default comes from.
@@ -30,6 +32,12 @@ package enum TopicConfigs {
     package static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "topic") }
         return try definition.config.normalized(value)
+    }
+
+    /// Like ``problem(together:)``, with the constraints of the schema registry.
+    static func problem(together configs: [String: String], at level: FeatureLevel, ofExisting topic: String? = nil) -> ConfigProblem? {
+        if topic == RegistryTopic.name, let problem = RegistryTopic.problem(with: configs) { return ConfigProblem(problem) }
+        return problem(together: configs) ?? SchemaValidation.problem(with: configs, at: level)
     }
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.

@@ -32,7 +32,7 @@ extension MetadataImage {
         of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: inout Int
     ) throws(OperationError) -> TopicRecord {
         if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
-        guard !TopicName.isInternal(topic.name) else {
+        guard !TopicName.isReserved(topic.name) else {
             throw OperationError(.invalidTopicName, "Topic name is invalid: '\(topic.name)' is reserved")
         }
         guard topics[topic.name] == nil else { throw OperationError(.topicExists, "Topic '\(topic.name)' already exists") }
@@ -162,7 +162,7 @@ extension MetadataImage {
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }
         }
         let problem =
-            TopicConfigs.problem(together: configs) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
+            TopicConfigs.problem(together: configs, at: featureLevel) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
             ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive, level: featureLevel) { defaults.configs[$0] }
         if let problem { throw OperationError(.invalidConfig, problem.answer) }
         return configs

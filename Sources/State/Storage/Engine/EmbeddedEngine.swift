@@ -76,6 +76,8 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func isBusy(for batch: AppendBatch, in group: RaftGroupID) -> Bool { partitions[group]?.appender.isBusy(for: batch) ?? false }
 
+    package func noteRejected(_ batch: AppendBatch, in group: RaftGroupID) { partitions[group]?.appender.noteRejected(batch) }
+
     package func endTransaction(_ end: TransactionEnd, in group: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
         partition.markers.endTransaction(end, done: done)

@@ -11,6 +11,9 @@ package protocol StorageEngine: AnyObject {
     /// Whether the leader cannot accept this batch until earlier ones are committed, or a leadership transfer has ended. The result changes
     /// only in a turn of this core.
     func isBusy(for batch: AppendBatch, in partition: RaftGroupID) -> Bool
+    /// Notes that the caller has rejected a batch with a retriable error, so that its producer's later batches do not overtake it.
+    func noteRejected(_ batch: AppendBatch, in partition: RaftGroupID)
+
     /// Writes a transaction marker. A repeated call does not write it again. Succeeds when the marker is committed.
     func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void)
     /// Whether a producer has an open transaction in the partition. nil means that the caller must ask the current leader.

@@ -45,6 +45,12 @@ struct PartitionAppender {
         }
     }
 
+    /// See ``StorageEngine/noteRejected(_:in:)``.
+    func noteRejected(_ batch: AppendBatch) {
+        producers.noteRejected(batch)
+        if let leadership = partition.leadership { producers.expectRetry(leadership) }
+    }
+
     private func propose(_ batch: AppendBatch, _ leadership: PartitionLeadership, _ done: @escaping Completion) throws(StorageError) {
         let baseOffset = leadership.appends.nextOffset
         // This is the only writer of these bytes: the gateway has handed them over, and nothing reads them before they are committed.

@@ -91,6 +91,8 @@ final class ScriptedEngine: StorageEngine {
     func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {
         done(.failure(.notLeader(leader: nil)))
     }
+    func noteRejected(_ batch: AppendBatch, in partition: RaftGroupID) {}
+
     func isBusy(for batch: AppendBatch, in partition: RaftGroupID) -> Bool { false }
 
     func producers(in partition: RaftGroupID, done: @escaping (Result<[ProducerSummary], StorageError>) -> Void) {

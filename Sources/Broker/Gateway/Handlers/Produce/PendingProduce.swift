@@ -89,7 +89,7 @@ final class PendingProduce {
         let (batches, targets) = (deferred.map(\.batch), deferred.map(\.target))
         deferred = []
         let validation = WorkerValidation(
-            batches, of: request, workers: handler.workers, starter: handler.starter, outlivesConnection: acks == 0
+            batches, of: request, handler: handler, outlivesConnection: acks == 0
         ) { [self] position, result in
             append(result, to: targets[position])
         } done: { [self] validatedCount in
@@ -126,7 +126,7 @@ final class PendingProduce {
             for partition in topic.partitionData.indices { failPartition(topicIndex, partition, .topicAuthorizationFailed) }
             return
         }
-        guard !TopicName.isInternal(topic.name) else {
+        guard !TopicName.isInternal(record?.name ?? topic.name) else {
             for partition in topic.partitionData.indices { failPartition(topicIndex, partition, .invalidTopic) }
             return
         }
@@ -136,6 +136,7 @@ final class PendingProduce {
             return
         }
         let policy = handler.cluster.policy(of: record)
+        let schemas = policy.schemas.map { TopicSchemaCheck($0, topic: record.name, registry: handler.registry) }
         let now = handler.runtime.environment.clock.wallTime.milliseconds
         for (partitionIndex, data) in topic.partitionData.enumerated() {
             guard data.index >= 0, Int(data.index) < record.partitions.count else {
@@ -145,8 +146,11 @@ final class PendingProduce {
             let target = Target(
                 group: record.partitions[Int(data.index)].group, place: (topicIndex, partitionIndex),
                 appendTime: policy.settings.timestampType == .logAppendTime ? now : -1)
-            let batch = WorkerValidation.Batch(records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now)
-            if deferred.isEmpty, let result = batch.validate(version: request.version, within: &allowance) {
+            let batch = WorkerValidation.Batch(
+                records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now, schemas: schemas)
+            if deferred.isEmpty, schemas?.rules.parsesSchemas != true,
+                let result = batch.validate(version: request.version, within: &allowance), !result.needsRegistry
+            {
                 append(result, to: target)
             } else {
                 deferred.append((batch, target))
@@ -154,12 +158,12 @@ final class PendingProduce {
         }
     }
 
-    private func append(_ validated: Result<RecordBatch, RecordsError>, to target: Target) {
+    private func append(_ validated: BatchVerdict, to target: Target) {
         let (group, place, appendTime) = (target.group, target.place, target.appendTime)
         let batch: RecordBatch
         switch validated {
-        case .success(let accepted): batch = accepted
-        case .failure(let error):
+        case .accepted(let valid), .schemaUnknown(let valid): batch = valid
+        case .rejected(let error):
             failPartition(place.0, place.1, error)
             if error.isOfRecords { addLogStart(of: group, at: place) }
             return
@@ -169,6 +173,7 @@ final class PendingProduce {
             bytes: batch.bytes, recordCount: header.recordCount, maxTimestamp: header.maxTimestamp, producerID: header.producerID,
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
             isTransactional: header.isTransactional)
+        if validated.needsRegistry { return postpone(append, for: target) }
         open += 1
         let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
@@ -194,6 +199,15 @@ final class PendingProduce {
                 closeOne()
             }
         }
+    }
+
+    /// Rejects a batch whose schema cannot be looked up now, with an error after which every client retries.
+    private func postpone(_ batch: AppendBatch, for target: Target) {
+        let (group, place) = (target.group, target.place)
+        handler.partitions.post(to: handler.localNode.owner(of: group)) { $0.engine.noteRejected(batch, in: group) }
+        failPartition(place.0, place.1, .notEnoughReplicas)
+        response.responses[place.0].partitionResponses[place.1].errorMessage =
+            "The records cannot be validated: the schema registry is unavailable"
     }
 
     /// Counts one result, and responds after the last.

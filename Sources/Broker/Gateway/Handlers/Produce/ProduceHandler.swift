@@ -34,13 +34,14 @@ final class ProduceHandler: RequestHandler {
     let partitions: PartitionClient
     let appendQueues: AppendQueues
     let transactionalAppends: TransactionalAppends
+    let registry: RegistryGate
     unowned let starter: any RequestStarter
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState, accessControl: AccessControl,
         workers: RequestWorkers,
         allowances: TurnAllowances, partitions: PartitionClient, appendQueues: AppendQueues, transactionalAppends: TransactionalAppends,
-        starter: any RequestStarter
+        registry: RegistryGate, starter: any RequestStarter
     ) {
         self.runtime = runtime
         self.localNode = localNode
@@ -52,6 +53,7 @@ final class ProduceHandler: RequestHandler {
         self.partitions = partitions
         self.appendQueues = appendQueues
         self.transactionalAppends = transactionalAppends
+        self.registry = registry
         self.starter = starter
     }
 

@@ -14,22 +14,28 @@ final class WorkerValidation {
         var policy: TopicRecordPolicy
         /// Milliseconds since the epoch.
         var now: Int64
+        /// Nil unless the topic validates schemas.
+        var schemas: TopicSchemaCheck?
 
+        /// - Parameter isCurrent: see ``TopicSchemaCheck/check(_:limit:isCurrent:)``.
         /// - Returns: nil if the batch needs more work than is left.
-        func validate(version: Int16, within allowance: inout ValidationAllowance) -> Result<RecordBatch, RecordsError>? {
+        func validate(version: Int16, within allowance: inout ValidationAllowance, isCurrent: Bool = false) -> BatchVerdict? {
             do throws(RecordsError) {
-                return try ProducedRecords.accept(records, version: version, policy: policy, now: now, within: &allowance).map {
-                    .success($0)
+                guard let batch = try ProducedRecords.accept(records, version: version, policy: policy, now: now, within: &allowance) else {
+                    return nil
                 }
+                return try schemas?.check(batch, limit: policy.decompressedBytesMax, isCurrent: isCurrent) ?? .accepted(batch)
             } catch {
-                return .failure(error)
+                return .rejected(error)
             }
         }
     }
 
     private struct Progress: Sendable {
-        var results: [Result<RecordBatch, RecordsError>] = []
+        var results: [BatchVerdict] = []
         var decompressedBytes = 0
+        /// The next batch has a schema that the node must first look for at the registry's leader.
+        var needsRegistry = false
     }
 
     /// The work of one job: see `ValidationAllowance`.
@@ -41,14 +47,16 @@ final class WorkerValidation {
 
     private let batches: [Batch]
     private let request: Request
-    private let workers: RequestWorkers
+    private let handler: ProduceHandler
     private let outlivesConnection: Bool
     private let backlog: RequestBacklog
-    private let validated: (Int, Result<RecordBatch, RecordsError>) -> Void
+    private let validated: (Int, BatchVerdict) -> Void
     private let done: (_ validatedCount: Int) -> Void
     private var position = 0
     private var decompressedBytes = 0
     private var time = Duration.zero
+    /// Whether the node has caught up with the schema registry for this request; nil until it has tried.
+    private var isRegistryCurrent: Bool?
 
     ///
     /// - Parameters:
@@ -57,16 +65,16 @@ final class WorkerValidation {
     /// - done: gets the number of results. The remaining batches exceed `ConnectionLimits.requestDecompressedBytesMax`, or their connection
     ///   has closed.
     init(
-        _ batches: [Batch], of request: Request, workers: RequestWorkers, starter: any RequestStarter, outlivesConnection: Bool,
-        validated: @escaping (Int, Result<RecordBatch, RecordsError>) -> Void, done: @escaping (_ validatedCount: Int) -> Void
+        _ batches: [Batch], of request: Request, handler: ProduceHandler, outlivesConnection: Bool,
+        validated: @escaping (Int, BatchVerdict) -> Void, done: @escaping (_ validatedCount: Int) -> Void
     ) {
         self.batches = batches
         self.request = request
-        self.workers = workers
+        self.handler = handler
         self.outlivesConnection = outlivesConnection
         self.validated = validated
         self.done = done
-        backlog = RequestBacklog.block(after: request, starter: starter)
+        backlog = RequestBacklog.block(after: request, starter: handler.starter)
     }
 
     func start() { runJob(isLarge: false) }
@@ -74,13 +82,17 @@ final class WorkerValidation {
     private func runJob(isLarge: Bool) {
         let (batches, version) = (batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax), request.version)
         let bytesLeft = request.connection.coreConnections.limits.requestDecompressedBytesMax - decompressedBytes
-        workers.run(for: request, isLarge: isLarge) {
+        handler.workers.run(for: request, isLarge: isLarge) { [isRegistryCurrent] in
             var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)
             var progress = Progress()
             for batch in batches {
-                guard progress.decompressedBytes < bytesLeft, let result = batch.validate(version: version, within: &allowance) else {
+                guard progress.decompressedBytes < bytesLeft,
+                    let result = batch.validate(version: version, within: &allowance, isCurrent: isRegistryCurrent == true)
+                else {
                     break
                 }
+                progress.needsRegistry = result.needsRegistry && isRegistryCurrent == nil
+                if progress.needsRegistry { break }
                 progress.results.append(result)
                 progress.decompressedBytes = allowance.decompressedBytes
             }
@@ -88,6 +100,16 @@ final class WorkerValidation {
         } done: { [self] (progress: Progress, took: Duration) in
             time += took
             advance(by: progress)
+        }
+    }
+
+    private func awaitRegistry() {
+        _ = handler.runtime.ask { respond in
+            handler.registry.catchUp(done: respond)
+            return {}
+        } done: { [self] (isCurrent: Bool) in
+            isRegistryCurrent = isCurrent
+            runJob(isLarge: false)
         }
     }
 
@@ -100,7 +122,9 @@ final class WorkerValidation {
         let isAbandoned = !request.connection.isOpen && !outlivesConnection
         let isOverLimit =
             position < batches.count && decompressedBytes >= request.connection.coreConnections.limits.requestDecompressedBytesMax
-        guard position == batches.count || isAbandoned || isOverLimit else { return runJob(isLarge: progress.results.isEmpty) }
+        guard position == batches.count || isAbandoned || isOverLimit else {
+            return progress.needsRegistry ? awaitRegistry() : runJob(isLarge: progress.results.isEmpty)
+        }
         if isOverLimit || time >= Self.reportedTime {
             let rest = isOverLimit ? "; its further batches exceed limits.connections.request-decompressed-bytes-max" : ""
             request.connection.coreConnections.report(

@@ -11,13 +11,15 @@ struct ResourceOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("A producer's transactional id, or * for all.", valueName: "id")) var transactionalId: [String] = []
 
+    @Option(help: "A subject of the schema registry, or * for all.") var subject: [String] = []
     @Flag(help: "The cluster: its settings, nodes, users and ACLs.") var cluster = false
 
     @Flag(help: "Treat the given names as prefixes.") var prefixed = false
 
     var patterns: [ResourcePattern] {
         let named = topic.map { (ResourceType.topic, $0) } + group.map { (.group, $0) } + transactionalId.map { (.transactionalID, $0) }
-        return named.map { ResourcePattern($0, $1, isPrefix: prefixed) } + (cluster ? [.cluster] : [])
+        let subjects = subject.map { ResourcePattern.subject($0, isPrefix: prefixed) }
+        return named.map { ResourcePattern($0, $1, isPrefix: prefixed) } + subjects + (cluster ? [.cluster] : [])
     }
 
     func validate() throws {
@@ -48,7 +50,7 @@ struct AclOptions: ParsableArguments {
             throw ValidationError("nothing is allowed or denied: give --allow, --deny, --producer or --consumer")
         }
         guard !resources.patterns.isEmpty else {
-            throw ValidationError("no resource is named: give --topic, --group, --transactional-id or --cluster")
+            throw ValidationError("no resource is named: give --topic, --group, --transactional-id, --subject or --cluster")
         }
         guard !consumer || !resources.topic.isEmpty && !resources.group.isEmpty else {
             throw ValidationError("--consumer: give the --topic that it reads and its --group")

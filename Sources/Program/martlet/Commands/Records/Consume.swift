@@ -151,6 +151,7 @@ struct Consume: AsyncParsableCommand {
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true
             let places = try await choice.places(client)
+            try await printer.decoding.findRegistry(client)
             let watch = follows ? NewPartitionWatch(choice, known: places, report: Console.note) : nil
             var lookup = try await lookup(for: places, client)
             if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, &lookup) }

@@ -19,7 +19,7 @@ struct DecodingOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The CAs that issue the schema registry's certificate.", valueName: "file"), completion: .file())
     var schemaRegistryCa: String?
 
-    @Option(help: ArgumentHelp("How to decode keys. Default: auto with --schema-registry, or else raw.", valueName: "format"))
+    @Option(help: ArgumentHelp("How to decode keys. Default: by their schema if there is a registry, or else raw.", valueName: "format"))
     var keyFormat: FieldFormat?
 
     @Option(help: ArgumentHelp("How to decode values, with the same default.", valueName: "format")) var valueFormat: FieldFormat?
@@ -43,28 +43,46 @@ extension FieldFormat: ExpressibleByArgument {}
 struct RecordDecoding {
     /// Further failures are only counted, so that they do not bury the records.
     private static let notesMax = 10
+    /// After this many unknown ids, no further id is looked up unless decoding was asked for.
+    private static let unknownMax = 1000
 
-    private let registry: SchemaRegistry?
-    private let keyFormat: FieldFormat
-    private let valueFormat: FieldFormat
+    /// Nil: decode what has a schema in the built-in registry, and leave everything else as it is.
+    private let keyFormat: FieldFormat?
+    private let valueFormat: FieldFormat?
+    private var registry: SchemaCache?
+    /// The schemas that the built-in registry has not returned. Each is reported once.
+    private var unknown: Set<SchemaID> = []
+    private var known: Set<SchemaID> = []
     private var addsJSON = false
     private var failures = 0
+    private var rawCount = 0
 
     /// - Parameter layout: what it does not print is not decoded.
     init(_ options: DecodingOptions, for layout: RecordPrinter.Layout = .json) throws {
-        registry = try options.registry().map(SchemaRegistry.init)
-        let standard: FieldFormat = options.schemaRegistry == nil ? .raw : .auto
+        registry = try options.registry().map(SchemaCache.init)
+        let standard: FieldFormat? = options.schemaRegistry == nil ? nil : .auto
         keyFormat = layout.prints(.key) ? options.keyFormat ?? standard : .raw
         valueFormat = layout.prints(.value) ? options.valueFormat ?? standard : .raw
         if case .json = layout { addsJSON = true }
     }
 
-    var isOff: Bool { keyFormat == .raw && valueFormat == .raw }
+    var isOff: Bool { format(isKey: true) == .raw && format(isKey: false) == .raw }
+
+    private func format(isKey: Bool) -> FieldFormat { (isKey ? keyFormat : valueFormat) ?? (registry == nil ? .raw : .auto) }
+
+    /// Uses the cluster's built-in registry, if it has one and no other was named.
+    mutating func findRegistry(_ client: KafkaClient) async throws {
+        guard registry == nil, keyFormat ?? .auto == .auto || valueFormat ?? .auto == .auto else { return }
+        if try await BuiltInRegistry(client).request("GET", "/") != nil { registry = SchemaCache(builtInto: client) }
+    }
+
+    /// Whether the records can be printed as they are, which is much faster.
+    func leavesValues(of records: ArraySlice<ConsumerRecord>) -> Bool { isOff || valueFormat == nil && !RecordRuns.mayHaveSchemas(records) }
 
     /// - Throws: if the registry fails. Printing hex instead would let a group commit records that nobody has read.
     mutating func decode(_ printed: inout PrintedRecord) async throws {
-        if keyFormat != .raw { try await decode(&printed, isKey: true) }
-        if valueFormat != .raw { try await decode(&printed, isKey: false) }
+        if format(isKey: true) != .raw { try await decode(&printed, isKey: true) }
+        if format(isKey: false) != .raw { try await decode(&printed, isKey: false) }
     }
 
     /// - Throws: if any key or value could not be decoded.
@@ -73,20 +91,41 @@ struct RecordDecoding {
         throw FormatError("\(failures == 1 ? "a key or value" : "\(failures) keys or values") could not be decoded")
     }
 
+    /// It is no failure: nobody has asked for decoding, and the bytes may only look as if they had a schema.
+    private mutating func noteRaw(_ name: String, of record: ConsumerRecord, _ error: FormatError) {
+        rawCount += 1
+        if rawCount <= Self.notesMax {
+            Console.note("the \(name) at offset \(record.offset) of \(record.partition) is not decoded: \(error)")
+        }
+    }
+
     private mutating func decode(_ printed: inout PrintedRecord, isKey: Bool) async throws {
-        let (record, name, format) = (printed.record, isKey ? "key" : "value", isKey ? keyFormat : valueFormat)
+        let (record, name, format) = (printed.record, isKey ? "key" : "value", self.format(isKey: isKey))
         let wanted = EncodedField.schemaHeader(isKey: isKey).utf8
         let header = record.headers.last { $0.name.readableBytesView.elementsEqual(wanted) }?.value.map { Array($0.readableBytesView) }
         guard let bytes = isKey ? record.key : record.value,
             let field = bytes.withUnsafeReadableBytes({ EncodedField($0, as: format, isKey: isKey, header: header) })
         else { return }
+        let isAskedFor = (isKey ? keyFormat : valueFormat) != nil
+        // Binary data can look like any number of ids, and each would cost a request.
+        guard isAskedFor || field.schemaID.map({ known.contains($0) || unknown.count < Self.unknownMax && !unknown.contains($0) }) == true
+        else { return }
         var schema: Result<RecordSchema, FormatError>?
         if let key = field.schemaKey(in: record.partition.topic) {
             schema = await registry?.schema(key) ?? .failure(FormatError("it seems to have schema \(key.id): pass --schema-registry"))
         }
+        if !isAskedFor, let id = field.schemaID {
+            if case .failure(let error)? = schema, !error.isOfRegistry {
+                unknown.insert(id)
+                return noteRaw(name, of: record, error)
+            }
+            known.insert(id)
+        }
         var work = 0
         let text: String
         switch field.decoded(with: schema, work: &work) {
+        case .success(let decoded) where !isAskedFor && decoded.schemaID == nil: return
+        case .failure(let error) where !isAskedFor && !error.isOfRegistry: return noteRaw(name, of: record, error)
         case .success(let decoded):
             text = decoded.text
             guard addsJSON else { break }

@@ -63,7 +63,7 @@ final class RecordPrinter {
 
     /// How many more records may be printed.
     private(set) var left: Int
-    private(set) var decoding: RecordDecoding
+    var decoding: RecordDecoding
     private let layout: Layout
     private let valueTemplate = RecordTemplate(keySeparator: nil, delimiter: nil)
     /// A terminal would obey the control characters in a record. A pipe or a file gets the bytes unchanged.
@@ -82,7 +82,7 @@ final class RecordPrinter {
         let records = records.prefix(left)
         var output = OutputBuffer(endsOnFailure: false)
         do {
-            if case .values = layout, decoding.isOff, !isTerminal {
+            if case .values = layout, !isTerminal, decoding.leavesValues(of: records) {
                 output.append(RecordRuns.valueLines(of: records))
             } else {
                 for record in records { try write(try await prepare(record), to: &output) }

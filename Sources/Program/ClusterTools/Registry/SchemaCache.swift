@@ -8,7 +8,12 @@ package import RecordFormats
 import TransportSecurity
 
 /// A client of a schema registry with Confluent's REST API. It only reads schemas, and caches them.
-package actor SchemaRegistry: SchemaSource {
+package actor SchemaCache: SchemaSource {
+    private enum Source {
+        case outside(RegistryOptions)
+        case builtIn(BuiltInRegistry)
+    }
+
     private struct Entry {
         var result: Result<RecordSchema, FormatError>
         var expiry: ContinuousClock.Instant
@@ -26,14 +31,17 @@ package actor SchemaRegistry: SchemaSource {
     /// What each entry counts in addition, which also limits their number.
     private static let entryBytes = 8 << 10
 
-    private let options: RegistryOptions
+    private let source: Source
     private var cache: [SchemaKey: Entry] = [:]
     private var cacheBytes = 0
     private var loading: [SchemaKey: Task<Result<RecordSchema, FormatError>, Never>] = [:]
     /// The last failure to reach the registry. For a short time, other lookups fail at once instead of waiting too.
     private var outage: (error: FormatError, expiry: ContinuousClock.Instant)?
 
-    package init(_ options: RegistryOptions) { self.options = options }
+    package init(_ options: RegistryOptions) { source = .outside(options) }
+
+    /// The cache holds what the client's user may read, so no other user may share it.
+    package init(builtInto client: KafkaClient) { source = .builtIn(BuiltInRegistry(client)) }
 
     package func schema(_ key: SchemaKey) async -> Result<RecordSchema, FormatError> {
         if let entry = cache[key], entry.expiry > .now { return entry.result }
@@ -85,9 +93,30 @@ package actor SchemaRegistry: SchemaSource {
 
     private func get(_ path: String, until deadline: ContinuousClock.Instant) async throws -> JSONValue {
         if let outage, outage.expiry > .now { throw outage.error }
+        switch source {
+        case .outside(let options): return try await get(path, from: options, until: deadline)
+        case .builtIn(let registry): return try await get(path, from: registry)
+        }
+    }
+
+    private func get(_ path: String, from registry: BuiltInRegistry) async throws -> JSONValue {
+        guard let reply = try await registry.request("GET", path) else {
+            throw beginOutage("is off on this node: set schema-registry.listen")
+        }
+        let json = try JSONValue(parsing: reply.body[...])
+        let message = json["message"]?.string ?? "status \(reply.status)"
+        switch reply.status {
+        case 200: return json
+        case 403: throw FormatError(message)
+        case 404: throw FormatError(path.hasPrefix("/schemas/") ? "the registry does not have it" : "the registry does not have \(path)")
+        default: throw beginOutage("failed: \(message)")
+        }
+    }
+
+    private func get(_ path: String, from options: RegistryOptions, until deadline: ContinuousClock.Instant) async throws -> JSONValue {
         let response: HTTPGet.Response
         do {
-            response = try await request(path, timeout: deadline - .now).send()
+            response = try await request(path, to: options, timeout: deadline - .now).send()
         } catch {
             var cause = "\(error)"
             if let error = error as? HTTPGet.Failure {
@@ -117,7 +146,7 @@ package actor SchemaRegistry: SchemaSource {
     }
 
     /// The files are read for each request, so that they may be replaced.
-    private func request(_ path: String, timeout: Duration) throws -> HTTPGet {
+    private func request(_ path: String, to options: RegistryOptions, timeout: Duration) throws -> HTTPGet {
         let tls = options.isSecure ? try TLSDialler(authorities: options.authorities) : nil
         var request = HTTPGet(
             options.basePath + path, host: options.server.host, port: Int(options.server.port), tls: tls,
@@ -132,7 +161,10 @@ package actor SchemaRegistry: SchemaSource {
         return request
     }
 
-    private func failure(_ what: String) -> FormatError { FormatError("the registry at \(options.url) \(what)", isOfRegistry: true) }
+    private func failure(_ what: String) -> FormatError {
+        guard case .outside(let options) = source else { return FormatError("the built-in registry \(what)", isOfRegistry: true) }
+        return FormatError("the registry at \(options.url) \(what)", isOfRegistry: true)
+    }
 
     private func beginOutage(_ what: String) -> FormatError {
         outage = (failure(what), .now + Self.failureAgeMax)

@@ -1,0 +1,121 @@
+import Authorization
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+package import NIOCore
+package import SchemaRegistry
+import Synchronization
+
+/// The authenticated sender of a request to the schema registry.
+package struct RegistryCaller: Hashable, Sendable {
+    package var principal: Principal
+    package var address: String
+
+    package init(_ principal: Principal, at address: String) { (self.principal, self.address) = (principal, address) }
+
+    package init(of request: Request) { self.init(request.context.principal, at: request.connection.address) }
+}
+
+/// The part of the schema registry that talks to its leader. Any thread may call it, and any thread calls `done`, exactly once.
+package protocol RegistryBackend: Sendable {
+    func serve(_ request: RegistryRequest, from caller: RegistryCaller, done: @escaping @Sendable (RegistryResponse) -> Void)
+    /// - Parameter done: gets whether ``RegistryGate/image`` now has everything that was acknowledged before the call.
+    func catchUp(done: @escaping @Sendable (Bool) -> Void)
+}
+
+/// A node's entry to the schema registry, for its HTTP port, for Martlet's own clients, and for the validation of records. Any thread.
+package final class RegistryGate: Sendable {
+    private struct Load {
+        var byCaller: [RegistryCaller: Int] = [:]
+        var total = 0
+    }
+
+    /// The requests in progress may hold this much, which callers divide by `FairShare`. Further ones get status 429.
+    private static let pendingBytesMax = 64 << 20
+    /// What a request counts beside its body.
+    private static let requestBytes = 16 << 10
+
+    /// Whether this node serves the API. It validates records and leads the topic in any case.
+    package let isEnabled: Bool
+    package let parser: ParsedSchemas
+    private let localNode: LocalNode
+    private let metadata: MetadataCell
+    private let refusals: Refusals
+    private let backend: (any RegistryBackend)?
+    private let published = Mutex(RegistryImage())
+    private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
+    private let load = Mutex(Load())
+
+    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals, backend: (any RegistryBackend)?, isEnabled: Bool) {
+        (self.localNode, self.metadata, self.refusals, self.backend, self.isEnabled) = (localNode, metadata, refusals, backend, isEnabled)
+        parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
+    }
+
+    /// This node's copy of the registry. It has only committed changes, but may lack the newest.
+    package var image: RegistryImage { published.withLock { $0 } }
+
+    package func publish(_ image: RegistryImage) {
+        // The old image is freed outside the lock.
+        var image = image
+        published.withLock { swap(&$0, &image) }
+    }
+
+    /// Serves a request of the REST API. It never blocks. For most look-ups by id, it calls `done` before it returns.
+    package func serve(
+        _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
+        done: @escaping @Sendable (RegistryResponse) -> Void
+    ) {
+        let request: RegistryRequest
+        do {
+            guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
+                throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
+            }
+            request = try RegistryRequest(method: method, target: target, body: body)
+            if request.isWrite { try request.authorizeWrite(access(of: caller)) }
+        } catch {
+            return done(RegistryResponse(failure: error))
+        }
+        if let response = operation(request, of: caller).immediateResponse() { return done(response) }
+        guard let backend else { return done(RegistryResponse(.unavailable, "This node has no schema registry")) }
+        let bytes = body.readableBytes + Self.requestBytes
+        guard charge(bytes, to: caller) else { return done(RegistryResponse(.busy, "Too many requests are in progress: retry later")) }
+        backend.serve(request, from: caller) { [weak self] response in
+            _ = self?.charge(-bytes, to: caller)
+            done(response)
+        }
+    }
+
+    func catchUp(done: @escaping @Sendable (Bool) -> Void) {
+        guard let backend else { return done(false) }
+        backend.catchUp(done: done)
+    }
+
+    package func operation(_ request: RegistryRequest, of caller: RegistryCaller) -> RegistryOperation {
+        RegistryOperation(request, access: access(of: caller), image: image, parser: parser, clock: localNode.environment.clock)
+    }
+
+    package func access(of caller: RegistryCaller) -> RegistryAccess {
+        guard localNode.authorization != nil else { return .unrestricted }
+        let (image, principal) = (metadata.current, Name("\(caller.principal)"))
+        let rights = authorizer.withLock { state in
+            if state.version != image.aclsVersion { state = (image.aclsVersion, localNode.authorization(in: image).map { Authorizer($0) }) }
+            return state.cache?.rights(of: principal, at: caller.address, by: image.acls, version: image.aclsVersion)
+        }
+        guard let rights else { violated("a node with authorizer settings must have an authorizer") }
+        return RegistryAccess(rights, isTrial: refusals.isTrial) { [refusals, localNode] operation, resource in
+            let denial = Refusal(
+                principal: principal, address: caller.address, operation: operation, type: resource.type, name: resource.name)
+            _ = refusals.note(denial, in: localNode.environment)
+        }
+    }
+
+    /// - Parameter bytes: negative to give them back.
+    private func charge(_ bytes: Int, to caller: RegistryCaller) -> Bool {
+        load.withLock { load in
+            let own = load.byCaller[caller, default: 0] + bytes
+            guard bytes < 0 || FairShare.allows(own: own, total: load.total + bytes, limit: Self.pendingBytesMax) else { return false }
+            (load.byCaller[caller], load.total) = (own == 0 ? nil : own, load.total + bytes)
+            return true
+        }
+    }
+}

@@ -1,0 +1,99 @@
+import ClusterMetadata
+import Environment
+import Foundation
+import Gateway
+import Metrics
+import NIOCore
+import NIOHTTP1
+import SchemaRegistry
+
+/// Authenticates the HTTP requests of the schema registry, and passes them to the node's `RegistryGate`.
+final class RegistryRouter: HTTPRouter {
+    private static let mediaType = "application/vnd.schemaregistry.v1+json"
+
+    let limits: AdminLimits
+    let slots: NIOLoopBoundBox<AdminSlots>
+    let streams: NIOLoopBoundBox<Int>
+    private let counters: NIOLoopBoundBox<[Int: Counter]>
+    private let loop: any EventLoop
+    private let gateway: GatewayShared
+    private let hosts: AdminHosts?
+    private let logins: RequestLogins?
+
+    init(_ configuration: RegistryServer.Configuration, gateway: GatewayShared, loop: any EventLoop) {
+        var limits = AdminLimits()
+        // Leave most descriptors to Kafka's clients and to segment files.
+        limits.connectionsMax = min(1024, max(limits.connectionsMax, gateway.localNode.limits.recordLog.descriptorsMax / 8))
+        limits.bodyBytesMax = gateway.localNode.limits.schemaRegistry.requestBytesMax
+        (self.limits, self.loop, self.gateway, hosts) = (limits, loop, gateway, configuration.hosts)
+        logins = RequestLogins(listener: configuration.listener, of: gateway)
+        slots = NIOLoopBoundBox.makeBoxSendingValue(AdminSlots(), eventLoop: loop)
+        streams = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
+        counters = NIOLoopBoundBox.makeBoxSendingValue([:], eventLoop: loop)
+    }
+
+    func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>?) -> EventLoopFuture<AdminResponse> {
+        let served = loop.makePromise(of: RegistryResponse.self)
+        if let refusal = refusal(of: request) { served.succeed(refusal) } else { authenticate(request, served) }
+        let wantsPlainJSON = request.headers.first(name: "Accept") == "application/json"
+        let response = served.futureResult.map { self.encode($0, as: wantsPlainJSON ? "application/json" : Self.mediaType) }
+        response.cascade(to: promise)
+        return response
+    }
+
+    private func refusal(of request: AdminRequest) -> RegistryResponse? {
+        if let shortfall = gateway.securityShortfall { return RegistryResponse(.unavailable, shortfall.refusal) }
+        if let hosts, !hosts.admits(request.host, to: nil) {
+            return RegistryResponse(.denied, "This node is not known as \(request.host): use its address or its advertised name")
+        }
+        guard request.method == .POST || request.method == .PUT else { return nil }
+        // Any web site can make a browser post a form, or a body without a type. For JSON the browser would ask first.
+        let type = request.headers.first(name: "Content-Type")?.prefix { $0 != ";" && $0 != " " && $0 != "," }.lowercased()
+        let isAccepted = type.map { $0.hasSuffix("json") || $0 == "application/octet-stream" } ?? !request.headers.contains(name: "Origin")
+        return isAccepted ? nil : RegistryResponse(.wrongMediaType, "Set the header Content-Type to application/json or \(Self.mediaType)")
+    }
+
+    private func authenticate(_ request: AdminRequest, _ served: EventLoopPromise<RegistryResponse>) {
+        guard let logins else {
+            guard case .of(let principal) = request.certificate else { return serve(request, as: .anonymous, served) }
+            return serve(request, as: principal, served)
+        }
+        guard let credentials = Self.credentials(in: request.authorization ?? "") else {
+            return served.succeed(RegistryResponse(.unauthenticated, "Unauthorized: send a Kafka user's name and password, or a token"))
+        }
+        let isStarted = logins.authenticate(credentials, from: request.address) { [self] principal in
+            if let principal { return serve(request, as: principal, served) }
+            loop.scheduleTask(in: TimeAmount(logins.refusalDelay)) {
+                served.succeed(RegistryResponse(.unauthenticated, "Unauthorized: the credentials are wrong"))
+            }
+        }
+        if !isStarted { served.succeed(RegistryResponse(.busy, "Too many clients are authenticating: retry later")) }
+    }
+
+    private static func credentials(in header: String) -> RequestLogins.Credentials? {
+        let parts = header.utf8.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
+        guard parts.count == 2 else { return nil }
+        if parts[0].lowercased() == "bearer" { return .bearer(parts[1]) }
+        guard parts[0].lowercased() == "basic", let pair = Data(base64Encoded: parts[1]) else { return nil }
+        let user = Array(pair.prefix { $0 != UInt8(ascii: ":") })
+        return .basic(user: user, password: Array(pair.dropFirst(user.count + 1)))
+    }
+
+    private func serve(_ request: AdminRequest, as principal: Principal, _ served: EventLoopPromise<RegistryResponse>) {
+        let (target, caller) = (
+            request.query.map { "\(request.path)?\($0)" } ?? request.path, RegistryCaller(principal, at: request.address)
+        )
+        gateway.registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
+    }
+
+    private func encode(_ response: RegistryResponse, as type: String) -> AdminResponse {
+        let status = response.status
+        if counters.value[status] == nil {
+            counters.value[status] = Counter(label: Metric.registryRequests.name, dimensions: [("status", "\(status)")])
+        }
+        counters.value[status]?.increment()
+        var encoded = AdminResponse(HTTPResponseStatus(statusCode: status), type, ByteBuffer(string: response.body))
+        if encoded.status == .unauthorized { encoded.headers.add(name: "WWW-Authenticate", value: #"Basic realm="Martlet""#) }
+        return encoded
+    }
+}

@@ -1,0 +1,65 @@
+package import Environment
+
+/// A leader epoch of the registry's partition, and when it was current.
+package struct SeenEpoch: Sendable {
+    /// A restore raises the epoch by at least this much.
+    static let restoreGap: Int64 = 1000
+    /// The largest difference between the clocks of nodes that is allowed for, in minutes.
+    private static let skewMax: Int64 = 60
+
+    package let epoch: Int32
+    package let time: WallTime
+
+    package init(_ epoch: Int32, at time: WallTime) { (self.epoch, self.time) = (epoch, time) }
+
+    /// Whether committed records may have been lost between this epoch and a later one. A false alarm only skips ids.
+    ///
+    /// An unclean election, and a start from a backup, raise the epoch above the minutes since 1970.
+    package func mayHaveLostRecords(before later: Int32) -> Bool {
+        guard later != epoch else { return false }
+        return later < epoch || Int64(later) >= Int64(epoch) + Self.restoreGap || Int64(later) > time.milliseconds / 60_000 - Self.skewMax
+    }
+}
+
+/// The first record of each leader. It keeps new ids above those that a lost part of the log may have had.
+///
+/// Only the clock survives every loss. After one, ids therefore continue at a number that follows from the time, and never overtake it.
+package struct LeaderMarker: Sendable {
+    private static let origin: Int64 = 1_767_225_600_000  // 2026-01-01
+    private static let firstClockID: Int64 = 10_000_000
+    /// With this step the ids last until 2059.
+    package static let millisecondsPerID: Int64 = 500
+    /// An id that is further ahead of the clock was imported, or the clock was set back. Waiting would not help.
+    private static let leadMax: Int64 = 120
+    /// What is skipped when the clock is of no use.
+    private static let gap: Int64 = 100_000
+
+    package let leader: SeenEpoch
+    /// No new id is lower. It is 0 until records may have been lost.
+    package let idFloor: Int32
+
+    /// - Parameter isClusterRestored: whether the cluster may have records whose schemas were in a topic that is gone.
+    static func next(in image: RegistryImage, for leader: SeenEpoch, isClusterRestored: Bool) -> LeaderMarker {
+        let floor = image.marker?.idFloor ?? 0
+        let isLoss =
+            image.marker?.leader.mayHaveLostRecords(before: leader.epoch) ?? (isClusterRestored || leader.epoch >= SeenEpoch.restoreGap)
+        guard isLoss else { return LeaderMarker(leader: leader, idFloor: floor) }
+        let highest = Int64(max(floor, image.lastIDs.values.max() ?? 0))
+        guard let clock = clockID(at: leader.time), highest < clock + leadMax else {
+            return LeaderMarker(leader: leader, idFloor: Int32(clamping: highest + gap))
+        }
+        return LeaderMarker(leader: leader, idFloor: Int32(clamping: max(highest, clock + 1)))
+    }
+
+    /// Whether an id must wait for the clock.
+    func isEarly(_ id: Int32, at now: WallTime) -> Bool {
+        guard idFloor > 0, let clock = Self.clockID(at: now) else { return false }
+        return (1...Self.leadMax).contains(Int64(id) - clock)
+    }
+
+    private static func clockID(at time: WallTime) -> Int64? {
+        guard time.milliseconds >= origin else { return nil }
+        let id = firstClockID + (time.milliseconds - origin) / millisecondsPerID
+        return id < Int64(Int32.max) - firstClockID ? id : nil
+    }
+}

@@ -1,0 +1,62 @@
+package import Environment
+import KafkaRecords
+package import NIOCore
+
+/// The writes that a leader commits together. Each is decided on the image as the earlier ones have left it.
+package struct RegistryBatch: Sendable {
+    /// Past either limit, further writes wait for the next batch.
+    private static let bytesMax = 256 << 10
+    private static let timeMax: Duration = .milliseconds(100)
+
+    package private(set) var image: RegistryImage
+    package let time: WallTime
+    private(set) var records: [(key: String, value: String?)] = []
+    private var bytes = 0
+    private let parser: ParsedSchemas
+    private let clock: any Clock
+    private let began: Instant
+
+    /// - Parameter image: has every record of the log, which only the leader of `epoch` can extend.
+    package init(after image: RegistryImage, epoch: Int32, isClusterRestored: Bool, parser: ParsedSchemas, clock: any Clock) {
+        (self.image, self.parser, self.clock, time, began) = (image, parser, clock, clock.wallTime, clock.now)
+        guard image.marker?.leader.epoch != epoch else { return }
+        append(.marker(.next(in: image, for: SeenEpoch(epoch, at: time), isClusterRestored: isClusterRestored)))
+    }
+
+    package var isFull: Bool { bytes >= Self.bytesMax || clock.now - began >= Self.timeMax }
+    package var recordCount: Int32 { Int32(records.count) }
+
+    /// - Returns: the response, which is valid once the batch is committed; nil if the write must wait for the next id.
+    package mutating func add(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
+        do {
+            let change = try RegistryOperation(request, access: access, image: image, parser: parser, clock: clock).decide()
+            // A record that no node can load would stop the registry for good.
+            for record in change.records { _ = try RegistryRecord(key: Array(record.key.utf8), value: record.value.map { Array($0.utf8) }) }
+            for record in change.records { append(record) }
+            return RegistryResponse(change.body)
+        } catch {
+            return error is SchemaRegistration.TooEarly ? nil : RegistryResponse(failure: error)
+        }
+    }
+
+    private mutating func append(_ record: RegistryRecord) {
+        let (key, value) = (record.key, record.value)
+        image.replay(record)
+        records.append((key, value))
+        bytes += key.utf8.count + (value?.utf8.count ?? 0)
+    }
+
+    /// The record batch; nil if nothing has changed.
+    package func encoded() -> ByteBuffer? {
+        guard !records.isEmpty else { return nil }
+        var builder = RecordBatchBuilder(capacity: bytes + 128)
+        do {
+            for (key, value) in records {
+                try builder.append(key: ByteBuffer(string: key), value: value.map { ByteBuffer(string: $0) }, timestamp: time.milliseconds)
+            }
+            return try builder.finish()
+        } catch {
+            violated("a few megabytes of records must fit in an uncompressed batch: \(error)")
+        }
+    }
+}

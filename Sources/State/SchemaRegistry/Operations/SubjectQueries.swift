@@ -1,0 +1,99 @@
+import Authorization
+import HashTreeCollections
+import KafkaProtocol
+import RecordFormats
+
+/// The reads of subjects and their versions.
+struct SubjectQueries {
+    private static let listBytesMax = 32 << 20
+    private static let everyContext = ":*:"
+
+    private let operation: RegistryOperation
+    private var request: RegistryRequest { operation.request }
+    private var image: RegistryImage { operation.image }
+
+    init(_ operation: RegistryOperation) { self.operation = operation }
+
+    func contexts() throws -> String {
+        var shown: Set<String> = [Subject.defaultContext]
+        for subject in image.subjects.keys where !shown.contains(subject.context) && operation.access.shows(subject) {
+            shown.insert(subject.context)
+        }
+        return try request.page(shown.sorted()).map(\.quoted).jsonArray
+    }
+
+    func names() throws -> String {
+        let found = try subjects(for: .describe, defaultPrefix: request.context == Subject.defaultContext ? Self.everyContext : "")
+        return try list(found.filter { request.lists(deleted: image.versions(of: $0).isEmpty) }) { $0.quoted }
+    }
+
+    func schemas() throws -> String {
+        let found = try subjects(for: .read, defaultPrefix: "").flatMap { subject in
+            let versions = image.versions(of: subject, withDeleted: true).filter { request.lists(deleted: $0.isDeleted) }
+            return versions.suffix(request.flag("latestOnly") ? 1 : versions.count).map { (subject, $0) }
+        }
+        return try list(found) { try operation.json(of: $0.1, in: $0.0) }
+    }
+
+    private func subjects(for needed: AccessOperation, defaultPrefix: String) throws -> [Subject] {
+        let text = request["subjectPrefix"] ?? defaultPrefix
+        let spansContexts = text.hasPrefix(Self.everyContext)
+        let prefix = try Subject(parsing: String(text.trimmingPrefix(Self.everyContext)), in: request.context)
+        return image.subjects.keys.filter { subject in
+            (spansContexts || subject.context == prefix.context) && subject.name.text.utf8.starts(with: prefix.name.text.utf8)
+                && operation.access.shows(subject, for: needed)
+        }.sorted()
+    }
+
+    private func list<Element>(_ all: [Element], json: (Element) throws -> String) throws -> String {
+        var bytes = 0
+        return try request.page(all).map { element in
+            let text = try json(element)
+            bytes += text.utf8.count
+            guard bytes <= Self.listBytesMax else {
+                throw RegistryError(.tooLarge, "The response would exceed \(Self.listBytesMax) bytes: use offset and limit")
+            }
+            return text
+        }.jsonArray
+    }
+
+    func versions(of subject: Subject) throws -> String {
+        let all = image.versions(of: subject, withDeleted: request.lists(deleted: true))
+        guard !all.isEmpty else { throw RegistryError.missing(subject) }
+        let negates = request.flag("deletedAsNegative")
+        return try list(all.filter { request.lists(deleted: $0.isDeleted) }) { "\($0.isDeleted && negates ? -$0.number : $0.number)" }
+    }
+
+    func version(_ number: Int32?, of subject: Subject, _ part: RegistryRoute.VersionPart) throws -> String {
+        let version = try image.version(number, of: subject, withDeleted: request.flag("deleted") || part == .referencedby)
+        switch part {
+        case .whole: return try operation.json(of: version, in: subject)
+        case .schema: return try operation.content(of: version.schema).text()
+        case .referencedby:
+            let users = (image.referrers[VersionKey(subject: subject, number: version.number)] ?? []).compactMap { image[$0] }
+            return try list(Set(users.filter { !$0.isDeleted }.map(\.schema.id)).sorted()) { "\($0)" }
+        }
+    }
+
+    func latestWithMetadata(of subject: Subject) throws -> String {
+        let all = image.versions(of: subject, withDeleted: request.flag("deleted"))
+        guard !all.isEmpty else { throw RegistryError.missing(subject) }
+        let wanted = Array(zip(request.values("key"), request.values("value")))
+        let found = try all.last { version in try wanted.allSatisfy { try version.schema.content.property($0.0) == $0.1 } }
+        guard let found else { throw RegistryError(.noSchema, "Schema not found") }
+        return try operation.json(of: found, in: subject)
+    }
+
+    func lookUp(in subject: Subject) throws -> String {
+        let all = image.versions(of: subject, withDeleted: request.flag("deleted"))
+        guard !all.isEmpty else { throw RegistryError.missing(subject) }
+        guard let found = try SubmittedSchema(operation, subject).match(among: all) else {
+            throw RegistryError(.noSchema, "Schema not found")
+        }
+        return try operation.json(of: found, in: subject)
+    }
+}
+
+extension SchemaContent {
+    func property(_ name: String) throws -> String? { try metadata.flatMap { try JSONValue(text: $0)["properties"]?[name]?.string } }
+}

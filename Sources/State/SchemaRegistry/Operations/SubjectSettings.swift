@@ -1,0 +1,119 @@
+import HashTreeCollections
+import RecordFormats
+
+/// Reads and changes the configurations and modes of subjects and contexts.
+struct SubjectSettings {
+    private static let configBytesMax = 64 << 10
+    private static let standard = JSONValue.object([JSONValue.Member(name: "compatibilityLevel", value: .string("BACKWARD"))])
+
+    private let operation: RegistryOperation
+    private var request: RegistryRequest { operation.request }
+    private var image: RegistryImage { operation.image }
+
+    init(_ operation: RegistryOperation) { self.operation = operation }
+
+    /// The settings of a context apply to every user, so every user may read them.
+    private func requireVisible(_ subject: Subject) throws {
+        if subject.isContext || operation.access.has(.describe, on: subject) { return }
+        try operation.access.require(.describeConfigs, on: subject)
+    }
+
+    private func inherits(_ subject: Subject) -> Bool { subject == .defaults || request.flag("defaultToGlobal") }
+
+    // MARK: - Configurations
+
+    func config(of subject: Subject) throws -> String {
+        try requireVisible(subject)
+        if inherits(subject) { return effectiveConfig(of: subject) }
+        guard let own = image.configs[subject] else {
+            throw RegistryError(.noConfig, "Subject '\(subject)' does not have subject-level compatibility configured")
+        }
+        return own.compactText
+    }
+
+    private func effectiveConfig(of subject: Subject) -> String {
+        subject.scopes.reversed().compactMap { image.configs[$0] }.reduce(Self.standard) { $0.overlaid(with: $1) }.compactText
+    }
+
+    /// Changes the settings that the request names, and keeps the others.
+    func setConfig(of subject: Subject) throws -> RegistryOperation.Change {
+        try operation.requireWritable(subject)
+        guard request.body.readableBytes <= Self.configBytesMax else {
+            throw RegistryError(.tooLarge, "A configuration may have \(Self.configBytesMax) bytes")
+        }
+        let accepted = try (request.json().members ?? []).compactMap { member in
+            try member.value.isNull ? nil : checked(member, of: subject).map { JSONValue.Member(name: member.name, value: $0) }
+        }
+        guard !accepted.isEmpty else { throw RegistryError(.invalidLevel, "Invalid compatibility level: the request sets nothing") }
+        try operation.requireRoom(for: request.body.readableBytes)
+        let stored = accepted.map { JSONValue.Member(name: $0.name == "compatibility" ? "compatibilityLevel" : $0.name, value: $0.value) }
+        let config = (image.configs[subject] ?? .object([])).overlaid(with: .object(stored))
+        return RegistryOperation.Change(records: [.config(subject, config)], body: JSONValue.object(accepted).compactText)
+    }
+
+    /// - Returns: nil for an unknown setting. Newer clients may send some.
+    private func checked(_ member: JSONValue.Member, of subject: Subject) throws -> JSONValue? {
+        let value = member.value
+        func choice(_ what: String, of allowed: [String]) throws -> JSONValue {
+            guard let text = value.string?.uppercased(), allowed.contains(text) else {
+                throw RegistryError(.invalidLevel, "Invalid compatibility \(what). Use one of \(allowed.joined(separator: ", "))")
+            }
+            return .string(text)
+        }
+        let isValid: Bool
+        switch member.name {
+        case "compatibility": return try choice("level", of: CompatibilityLevel.allCases.map(\.rawValue))
+        case "compatibilityPolicy": return try choice("policy", of: ["STRICT", "LENIENT"])
+        case "alias":
+            let target = try Subject(parsing: value.string ?? "", in: subject.context)
+            // Validation follows an alias, and its errors reveal the target's fields.
+            if !target.isContext { try operation.access.require(.read, on: target) }
+            isValid = value.string == "" || !subject.isContext && !target.isContext
+        case "compatibilityGroup": isValid = value.string != nil
+        case "normalize", "validateFields", "validateRules": isValid = value.boolean != nil
+        case "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet": isValid = value.members != nil
+        default: return nil
+        }
+        guard isValid else { throw RegistryError(.badRequest, "The value of \(member.name) is invalid") }
+        return value
+    }
+
+    func deleteConfig(of subject: Subject) throws -> RegistryOperation.Change {
+        try operation.requireWritable(subject)
+        guard image.configs[subject] != nil || subject == .defaults else { throw RegistryError.missing(subject) }
+        return RegistryOperation.Change(records: [.config(subject, nil)], body: effectiveConfig(of: subject))
+    }
+
+    // MARK: - Modes
+
+    private func json(_ mode: RegistryMode) -> String { #"{"mode":"\#(mode.rawValue)"}"# }
+
+    func mode(of subject: Subject) throws -> String {
+        try requireVisible(subject)
+        guard let mode = inherits(subject) ? image.mode(of: subject) : image.modes[subject] else {
+            throw RegistryError(.noMode, "Subject '\(subject)' does not have subject-level mode configured")
+        }
+        return json(mode)
+    }
+
+    func setMode(of subject: Subject) throws -> RegistryOperation.Change {
+        guard let mode = RegistryMode(rawValue: try request.json()["mode"]?.string?.uppercased() ?? "") else {
+            throw RegistryError(.invalidMode, "Invalid mode. Use one of \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        if mode == .importing {
+            // An import chooses ids, which all subjects of the context share.
+            try operation.access.require(.alterConfigs, on: .defaults)
+            let scope = subject.isContext ? image.subjects.keys.filter { $0.scopes.contains(subject) } : [subject]
+            guard request.flag("force") || image.mode(of: subject) == mode || scope.allSatisfy({ image.versions(of: $0).isEmpty }) else {
+                throw RegistryError(.notPermitted, "Cannot import since found existing subjects: add force=true to import beside them")
+            }
+        }
+        if image.modes[subject] == nil { try operation.requireRoom(for: 0) }
+        return RegistryOperation.Change(records: [.mode(subject, mode)], body: json(mode))
+    }
+
+    func deleteMode(of subject: Subject) throws -> RegistryOperation.Change {
+        guard let mode = image.modes[subject] ?? (subject == .defaults ? .readWrite : nil) else { throw RegistryError.missing(subject) }
+        return RegistryOperation.Change(records: [.mode(subject, nil)], body: json(mode))
+    }
+}

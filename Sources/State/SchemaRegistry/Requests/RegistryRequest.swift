@@ -1,0 +1,93 @@
+import Authorization
+package import NIOCore
+import RecordFormats
+
+/// A request of the REST API, with its route. The body is not parsed yet, so an event loop may create it.
+package struct RegistryRequest: Sendable {
+    private static let targetBytesMax = 8 << 10
+
+    package let method: String
+    /// The path and the query, percent-encoded.
+    package let target: String
+    package let body: ByteBuffer
+    let route: RegistryRoute
+    /// The context of unqualified subjects. A client chooses it with a base URL that ends in `/contexts/NAME`.
+    let context: String
+    private let query: [(name: String, value: String)]
+
+    /// - Throws: a `RegistryError`.
+    package init(method: String, target: String, body: ByteBuffer) throws {
+        guard target.utf8.count <= Self.targetBytesMax else { throw RegistryError(.badRequest, "The URL is too long") }
+        (self.method, self.target, self.body) = (method, target, body)
+        let halves = Array(target.utf8).split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
+        query = try (halves.count > 1 ? halves[1] : []).split(separator: UInt8(ascii: "&")).map { pair in
+            let name = pair.prefix { $0 != UInt8(ascii: "=") }
+            return (try Self.decode(name, isQuery: true), try Self.decode(pair.dropFirst(name.count + 1), isQuery: true))
+        }
+        var path = try halves[0].split(separator: UInt8(ascii: "/")).map { try Self.decode($0, isQuery: false) }
+        if path.count > 2, path[0] == "contexts" {
+            context = try Subject(parsing: ":." + path[1].trimmingPrefix(":").trimmingPrefix(".")).context
+            path.removeFirst(2)
+        } else {
+            context = Subject.defaultContext
+        }
+        route = try RegistryRoute(method == "HEAD" ? "GET" : method, path, in: context)
+    }
+
+    private static func decode(_ encoded: ArraySlice<UInt8>, isQuery: Bool) throws -> String {
+        var (rest, bytes) = (encoded, [UInt8]())
+        bytes.reserveCapacity(rest.count)
+        while let byte = rest.popFirst() {
+            if byte == UInt8(ascii: "%"), rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
+                bytes.append(code)
+                rest = rest.dropFirst(2)
+            } else {
+                bytes.append(isQuery && byte == UInt8(ascii: "+") ? 0x20 : byte)
+            }
+        }
+        guard let text = String(validating: bytes, as: UTF8.self) else { throw RegistryError(.badRequest, "The URL is not UTF-8") }
+        return text
+    }
+
+    /// Whether only the leader may serve it.
+    package var isWrite: Bool { route.change != nil }
+
+    /// Whether it may be sent again when its outcome is unknown.
+    package var isRepeatable: Bool { if case .register = route { true } else { false } }
+
+    /// Checks the ACL of a write before it takes a place in the leader's queue.
+    package func authorizeWrite(_ access: RegistryAccess) throws {
+        if let (operation, subject) = route.change { try access.require(operation, on: subject) }
+    }
+
+    // MARK: - Parameters
+
+    /// Nil if the parameter is missing or empty.
+    subscript(name: String) -> String? { query.last { $0.name == name && !$0.value.isEmpty }?.value }
+
+    func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
+
+    func flag(_ name: String) -> Bool { self[name]?.lowercased() == "true" }
+
+    /// Applies `deleted` and `deletedOnly`.
+    func lists(deleted isDeleted: Bool) -> Bool { flag("deletedOnly") ? isDeleted : !isDeleted || flag("deleted") }
+
+    /// Applies `offset` and `limit`.
+    func page<Element>(_ all: [Element]) throws -> ArraySlice<Element> {
+        guard let offset = Int(self["offset"] ?? "0"), let limit = Int(self["limit"] ?? "-1") else {
+            throw RegistryError(.badRequest, "offset and limit must be integers")
+        }
+        return all.dropFirst(max(0, offset)).prefix(limit > 0 ? limit : all.count)
+    }
+
+    func json() throws -> JSONValue {
+        let json: JSONValue
+        do {
+            json = try JSONValue(parsing: Array(buffer: body)[...])
+        } catch {
+            throw RegistryError(.badRequest, "The request's body is not JSON: \(error)")
+        }
+        guard json.members != nil else { throw RegistryError(.badRequest, "The request's body is not a JSON object") }
+        return json
+    }
+}

@@ -1,0 +1,125 @@
+package import ClusterMetadata
+import HashTreeCollections
+package import KafkaRecords
+import RecordFormats
+
+/// Checks that the records of a produced batch have registered schemas.
+package struct RecordValidator {
+    package enum Verdict {
+        case valid
+        /// - Parameter mayBeOutdated: a newer image might accept the records.
+        case invalid([RecordFault], mayBeOutdated: Bool)
+    }
+
+    private enum Identifier: Equatable {
+        case number(Int32)
+        case guid(SchemaGUID)
+    }
+
+    private struct Unregistered: Error, CustomStringConvertible {
+        var description: String
+    }
+
+    /// Further invalid records of a batch are not reported.
+    private static let faultsMax = 100
+
+    private let rules: SchemaValidation
+    private let topic: String
+    private let image: RegistryImage
+    private let parser: ParsedSchemas
+    /// The id that the previous key and value had, if the id alone decides. Most batches have only one.
+    private var accepted: (key: Identifier?, value: Identifier?)
+
+    package init(_ rules: SchemaValidation, topic: String, image: RegistryImage, parser: ParsedSchemas) {
+        (self.rules, self.topic, self.image, self.parser) = (rules, topic, image, parser)
+    }
+
+    /// - Parameter limit: the maximum decompressed size.
+    package mutating func validate(_ batch: RecordBatch, limit: Int) throws(RecordsError) -> Verdict {
+        var (faults, mayBeOutdated, index) = ([RecordFault](), false, Int32(0))
+        let (keys, values) = (rules.key, rules.value)
+        try batch.forEachRecord(limit: limit) { record in
+            var isKey = true
+            do {
+                if let keys, let key = record.key { try check(key, of: record, isKey: true, keys) }
+                isKey = false
+                if let values, let value = record.value { try check(value, of: record, isKey: false, values) }
+            } catch {
+                mayBeOutdated = mayBeOutdated || error is Unregistered
+                faults.append(RecordFault(index: index, message: "The \(isKey ? "key" : "value") of record \(index) is invalid: \(error)"))
+            }
+            index += 1
+            return faults.count < Self.faultsMax
+        }
+        return faults.isEmpty ? .valid : .invalid(faults, mayBeOutdated: mayBeOutdated)
+    }
+
+    @inline(__always)
+    private mutating func check(_ data: UnsafeRawBufferPointer, of record: RecordView, isKey: Bool, _ strategy: SchemaValidation.Strategy)
+        throws
+    {
+        let header = record.headerCount > 0 ? try Self.header(of: record, isKey: isKey) : nil
+        let framed = header ?? data
+        let id: Identifier
+        if framed.count >= 5, framed[0] == 0 {
+            id = .number(Int32(bigEndian: framed.loadUnaligned(fromByteOffset: 1, as: Int32.self)))
+        } else if framed.count >= 17, framed[0] == 1 {
+            id = .guid(SchemaGUID(bytes: framed[1..<17]))
+        } else {
+            throw FormatError("it has no schema id. Topic \(topic) needs a serializer that uses the schema registry")
+        }
+        guard id != (isKey ? accepted.key : accepted.value) else { return }
+        try check(id, framing: framed.dropFirst(framed[0] == 0 ? 5 : 17), payload: header == nil ? nil : data, isKey: isKey, strategy)
+    }
+
+    private static func header(of record: RecordView, isKey: Bool) throws -> UnsafeRawBufferPointer? {
+        var found: UnsafeRawBufferPointer?
+        let wanted = EncodedField.schemaHeader(isKey: isKey).utf8
+        try record.forEachHeader { name, value in if name.count == wanted.count, name.elementsEqual(wanted) { found = value } }
+        return found
+    }
+
+    private mutating func check(
+        _ id: Identifier, framing: Slice<UnsafeRawBufferPointer>, payload: UnsafeRawBufferPointer?, isKey: Bool,
+        _ strategy: SchemaValidation.Strategy
+    ) throws {
+        let name: String
+        switch strategy {
+        case .topicName: name = SchemaKey.subject(of: topic, isKey: isKey)
+        case .recordName: name = try recordName(of: id, framing)
+        case .topicRecordName: name = "\(topic)-\(try recordName(of: id, framing))"
+        }
+        let subject = try image.target(of: Subject(name, in: Subject.defaultContext))
+        let version = image.subjects[subject]?.last { !$0.isDeleted && (id == .number($0.schema.id) || id == .guid($0.schema.guid)) }
+        guard let schema = version?.schema else {
+            throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)'")
+        }
+        if rules.checksPayloads {
+            try parser.parsed(schema, in: image).validate(after: ArraySlice(framing), payload: payload.map { ArraySlice($0) })
+        } else if strategy == .topicName || schema.content.type != .protobuf {
+            if isKey { accepted.key = id } else { accepted.value = id }
+        }
+    }
+
+    private func recordName(of id: Identifier, _ framing: Slice<UnsafeRawBufferPointer>) throws -> String {
+        let places: [ContextID] =
+            switch id {
+            case .number(let number): [ContextID(context: Subject.defaultContext, id: number)]
+            case .guid(let guid): image.ids[guid] ?? []
+            }
+        guard let schema = places.compactMap({ image.schemas[$0]?.schema }).first else {
+            throw Unregistered(description: "schema \(Self.text(id)) is not registered")
+        }
+        guard let name = try parser.parsed(schema, in: image).recordName(after: ArraySlice(framing)) else {
+            throw FormatError("schema \(Self.text(id)) has no record name, which the topic's subject name strategy needs")
+        }
+        return name
+    }
+
+    private static func text(_ id: Identifier) -> String {
+        switch id {
+        case .number(let number): "\(number)"
+        case .guid(let guid): "\(guid)"
+        }
+    }
+}
