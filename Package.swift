@@ -196,7 +196,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "KafkaMessages", "KafkaRecords", "ArchiveFormat", bytes,
+                "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", bytes,
             ]),
         module(
             "KafkaClient",
@@ -277,6 +277,7 @@ let package = Package(
         tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", "ArchiveFormat", bytes]),
         tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
+        tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
         tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
         tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
@@ -321,7 +322,7 @@ let package = Package(
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", bytes,
+                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", "RecordFormats", "SchemaRegistry", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),

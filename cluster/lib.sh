@@ -14,6 +14,7 @@ peer_port() { echo $((BASE_PORT + 2 + 10 * ($1 - 1))); }
 # The port that commands and clients connect to.
 door_port() { if [ "${TLS:-no}" = only ]; then tls_port "$1"; else client_port "$1"; fi; }
 admin_port() { echo $((BASE_PORT + 3 + 10 * ($1 - 1))); }
+registry_port() { echo $((BASE_PORT + 4 + 10 * ($1 - 1))); }
 
 node_dir() { echo "$DIR/node-$1"; }
 
@@ -111,7 +112,9 @@ start_node() {
         listen+=SSL://127.0.0.1:$(tls_port "$node")
         security=(--tls-certificate "$DIR/tls/node-$node.pem" --tls-key "$DIR/tls/node-$node.key" --tls-ca "$DIR/tls/ca.pem")
     fi
-    nohup "$MARTLET" serve --node-id "$node" --data-dir "$dir/data" --listen "$listen" "${security[@]}" \
+    # Variables, because an older release would reject the flags.
+    MARTLET_SCHEMA_REGISTRY_LISTEN=127.0.0.1:$(registry_port "$node") MARTLET_SCHEMA_REGISTRY_LISTENER=${listen%%:*} \
+        nohup "$MARTLET" serve --node-id "$node" --data-dir "$dir/data" --listen "$listen" "${security[@]}" \
         --peer-listen "127.0.0.1:$(peer_port "$node")" --peers "$(IFS=, && echo "${voters[*]}")" \
         --admin-listen "127.0.0.1:$(admin_port "$node")" >>"$dir/log" 2>&1 </dev/null &
     echo $! >"$dir/pid"
@@ -159,6 +162,7 @@ print_next_steps() {
 
 Martlet is running. Kafka clients can connect to $(bootstrap)
 Web console: http://127.0.0.1:$(admin_port 1)/console/
+Schema registry: http$([ "$TLS" != only ] || echo s)://127.0.0.1:$(registry_port 1)
 
 Next steps, in this order:
   export MARTLET_BOOTSTRAP=$(bootstrap)$([ "$TLS" != only ] || echo " MARTLET_TLS_CA=$ca")

@@ -178,6 +178,14 @@ groups:
           summary: "The nodes' security settings differ or are unsafe ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletRegistryUnavailable
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="registry_unavailable"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The schema registry of node {{ $labels.affected_node }} serves only the schemas that it knows."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletListenerWaiting
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="listener_waiting"}) > 0
         for: 15m
@@ -195,7 +203,7 @@ groups:
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",
-            kind!~"serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
+            kind!~"registry_unavailable|serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
           }) > 0
         for: 5m
         labels: { severity: warning }

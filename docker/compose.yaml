@@ -12,6 +12,7 @@
 #   docker compose -f docker/compose.yaml up --wait
 #
 # Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.
+# The schema registry is at https://127.0.0.1:8081, 8082 and 8083, and for containers at https://martlet-1:8081 and so on.
 # Without TLS: docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up
 # With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
@@ -21,6 +22,7 @@
 #   MARTLET_BIND                   the address on which ports are published (default: 127.0.0.1; use 0.0.0.0 to accept remote clients)
 #   MARTLET_HOST                   the name or address advertised to clients outside Docker (default: 127.0.0.1)
 #   MARTLET_PORT_1, _2, _3         the published ports, which are also advertised to clients
+#   REGISTRY_PORT_1, _2, _3        the published ports of the schema registry
 #   MARTLET_FEATURE_LEVEL_MAX      keeps a rollback possible after an upgrade (docs/operate/upgrade.md)
 #   PROMETHEUS_PORT, GRAFANA_PORT  default: 9090 and 3000
 
@@ -45,6 +47,7 @@ x-settings: &settings
   # The listener BALANCED exists only with compose.haproxy.yaml.
   MARTLET_SET_listener_security_protocol_map: HOST:SSL,DOCKER:SSL,BALANCED:SSL
   MARTLET_TLS_CA: /etc/martlet/tls/ca.pem
+  MARTLET_SCHEMA_REGISTRY_LISTEN: 0.0.0.0:8081
   # For commands in the container: docker compose exec martlet-1 martlet cluster status
   MARTLET_BOOTSTRAP: SSL://localhost:9092
   # For Prometheus. The port is not published. Containers on this network can use it without a token.
@@ -78,7 +81,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_1:-9093},DOCKER://martlet-1:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-1.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-1.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_1:-9093}:9093"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_1:-9093}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_1:-8081}:8081"]
     volumes: ["data-1:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   martlet-2:
@@ -89,7 +92,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_2:-9103},DOCKER://martlet-2:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-2.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-2.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_2:-9103}:9093"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_2:-9103}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_2:-8082}:8081"]
     volumes: ["data-2:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   martlet-3:
@@ -100,7 +103,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_3:-9113},DOCKER://martlet-3:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-3.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-3.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_3:-9113}:9093"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_3:-9113}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_3:-8083}:8081"]
     volumes: ["data-3:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   prometheus:

@@ -6,6 +6,8 @@ replicas: 3
 rebalance: true
 # Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
 allowOutage: false
+# Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users of the clients.
+schemaRegistry: true
 
 image:
   # Required. Martlet is in no public registry, so push the image to your own.
@@ -68,6 +70,7 @@ auth:
   #     - { topic: orders, allow: [read, write] }
   #     - { group: billing-, prefixed: true, allow: [read] }
   #     - { transactionalId: billing, allow: [write] }
+  #     - { subject: orders-value, allow: [read, write] }
   #     - { cluster: true, deny: [alter] }
 
 admin:

@@ -22,6 +22,7 @@ class Worker:
         self.directory = directory
         (self.port,) = free_ports(1)
         self.process: subprocess.Popen | None = None
+        self.classes = [f"{PLACE}/worker/*"]
         self.settings = {
             "bootstrap.servers": bootstrap,
             "group.id": "connect",
@@ -47,7 +48,7 @@ class Worker:
         """Waits until the worker takes requests."""
         settings = self.directory / "worker.properties"
         settings.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
-        command = ["java", *QUICK_START, "-Dlog4j2.level=WARN", "-cp", f"{PLACE}/worker/*", "org.apache.kafka.connect.cli.ConnectDistributed", settings]
+        command = ["java", *QUICK_START, "-Dlog4j2.level=WARN", "-cp", ":".join(self.classes), "org.apache.kafka.connect.cli.ConnectDistributed", settings]
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
         end = time.monotonic() + timeout

@@ -40,7 +40,9 @@ import Testing
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.
         let elsewhere = rare.union(ConsumerProtocolSimulationTests.marks).union(GroupOutageTests.marks)
-        let missing = Coverage.allCases.filter { !elsewhere.contains($0) && !reached.contains($0) }
+        let missing = Coverage.allCases.filter {
+            !elsewhere.contains($0) && !RegistrySimulationTests.marks.contains($0) && !reached.contains($0)
+        }
         #expect(missing.isEmpty)
     }
 

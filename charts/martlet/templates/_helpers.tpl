@@ -81,7 +81,7 @@ securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false
 {{- range $user := .Values.auth.users }}
   {{- range $acl := .acls }}
     {{- $resource := "--cluster" }}
-    {{- range $key, $name := pick $acl "topic" "group" "transactionalId" }}
+    {{- range $key, $name := pick $acl "topic" "group" "transactionalId" "subject" }}
       {{- $resource = printf "--%s=%s" (kebabcase $key) $name }}
     {{- end }}
     {{- if $acl.prefixed }}{{ $resource = print $resource " --prefixed" }}{{ end }}

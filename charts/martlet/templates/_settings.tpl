@@ -30,6 +30,10 @@ tls.key: /etc/martlet/tls/tls.key
 tls.ca: /etc/martlet/tls/ca.crt
 listen: INTERNAL://0.0.0.0:9092{{ if ne .Values.external.mode "none" }},EXTERNAL://0.0.0.0:9096{{ end }}
 listener.security.protocol.map: INTERNAL:{{ $protocol }},EXTERNAL:{{ $protocol }}
+{{- if .Values.schemaRegistry }}
+schema-registry.listen: 0.0.0.0:8081
+schema-registry.listener: INTERNAL
+{{- end }}
 {{- if eq .Values.external.mode "single" }}
 single.address.listeners: EXTERNAL
 {{- end }}

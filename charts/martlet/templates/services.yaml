@@ -4,7 +4,7 @@ kind: Service
 metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
 spec:
   selector: {{- include "martlet.selector" . | nindent 4 }}
-  ports: [{ name: tcp-clients, port: 9092 }]
+  ports: [{ name: tcp-clients, port: 9092 }{{ if .Values.schemaRegistry }}, { name: tcp-schemas, port: 8081 }{{ end }}]
 ---
 # A StatefulSet needs a headless Service.
 apiVersion: v1

@@ -79,6 +79,9 @@ spec:
             - { name: clients, containerPort: 9092 }
             - { name: peers, containerPort: 9094 }
             - { name: admin, containerPort: 9095 }
+            {{- if .Values.schemaRegistry }}
+            - { name: schemas, containerPort: 8081 }
+            {{- end }}
             {{- if ne .Values.external.mode "none" }}
             - { name: external, containerPort: 9096 }
             {{- end }}

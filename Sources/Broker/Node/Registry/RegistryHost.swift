@@ -15,6 +15,8 @@ final class RegistryHost {
         var caller: RegistryCaller
         var deadline: Instant
         var respond: Respond
+        /// When a repeatable write is sent again, because it or its response may have been lost with a connection.
+        var resendAfter = Duration.seconds(2)
     }
 
     let follower: RegistryFollower
@@ -73,9 +75,16 @@ final class RegistryHost {
         let (request, caller) = (call.request, call.caller)
         let write = RegistryWriteCall(
             method: request.method, target: request.target, body: request.body, principal: "\(caller.principal)", address: caller.address)
-        let timeout = RegistryWriter.queueTimeMax + context.limits.schemaRegistry.checkMax + context.limits.schemaRegistry.waitMax
-        runtime.ask(for: timeout, { context.peerClient.send(write, to: leader, done: $0) }) { [weak self] (reply: RegistryWriteResult???) in
+        let timeoutMax = RegistryWriter.queueTimeMax + context.limits.schemaRegistry.checkMax + context.limits.schemaRegistry.waitMax
+        let resends = request.isRepeatable && call.resendAfter < timeoutMax / 2
+        runtime.ask(for: resends ? call.resendAfter : timeoutMax, { context.peerClient.send(write, to: leader, done: $0) }) {
+            [weak self] (reply: RegistryWriteResult???) in
             guard let self else { return }
+            if case .none = reply, resends {
+                var again = call
+                again.resendAfter *= 2
+                return forward(again)
+            }
             guard let delivered = reply ?? nil else { return request.isRepeatable ? retry(call) : call.respond(.outcomeUnknown) }
             guard let result = delivered else { return retry(call) }
             let response = RegistryResponse(status: Int(result.status), result.body)

@@ -140,6 +140,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case staticMemberReturned
     /// A member got a partition of a topic that only its regular expression matches.
     case matchedTopicAssigned
+    /// A schema was registered while faults were injected.
+    case schemaRegistered
+    /// A request to the schema registry got a retriable error, or no response.
+    case registryRequestFailed
     /// A commit with an old member epoch was rejected.
     case staleEpochRejected
     /// A classic member stayed while its group became a consumer group.

@@ -20,7 +20,7 @@ struct HealthTruth {
         /// for them here.
         init?(_ problem: HealthProblem) {
             switch problem.kind {
-            case .limitReached, .notArchived, .notCompacted, .rebalanceStuck: return nil
+            case .limitReached, .notArchived, .notCompacted, .registryUnavailable, .rebalanceStuck: return nil
             case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
             default: self = .node(problem.node ?? NodeID(-1), problem.kind.rawValue)

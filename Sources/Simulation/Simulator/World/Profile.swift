@@ -31,6 +31,8 @@ struct Profile: Sendable {
     var consumers = 2
     /// Clients that speak the Kafka protocol. `producers` and `consumers` call the storage engine directly.
     var wireClients = 2
+    /// See ``SchemaRegistrar``.
+    var registrars = 0
     /// The longest pause between two batches of a producer.
     var producePause: Duration = .milliseconds(50)
     var recordsMax = 5
@@ -60,6 +62,9 @@ struct Profile: Sendable {
     var wakeMax: Duration = .microseconds(100)
     /// The largest clock drift in either direction, in parts per million.
     var driftMax = 0
+
+    /// Whether its faults or clients need a recent release from the first start.
+    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 }
 
     /// No random faults and the default limits: for scripted tests.
     init() {}

@@ -163,6 +163,7 @@ extension SimulatedWorld {
         }
         if nodes > 3 { add { ClusterOperator(index: $0, nodes: nodes, operationsMax: profile.traffic.movesMax, random: $1) } }
         profile.traffic.groups.addClients(to: self)
+        SchemaRegistrar.add(to: self)
         for node in 0..<nodes {
             for _ in 0..<profile.traffic.watchers { add { TopicWatcher(index: $0, node: node, nodes: nodes, random: $1) } }
         }

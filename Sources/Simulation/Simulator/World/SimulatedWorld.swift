@@ -106,7 +106,7 @@ final class SimulatedWorld {
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
         let needsNewest = profile.hasSingleAddress || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty
-        let features = isRecent || needsNewest || profile.hasShortages || profile.hasHistoryFaults ? recent : former
+        let features = isRecent || needsNewest || profile.startsRecent ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }

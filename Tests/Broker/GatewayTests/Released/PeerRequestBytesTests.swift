@@ -43,6 +43,17 @@ import TransactionCoordinator
         try expectResponse(of: LogEndsCall.self, ends, "00000001", "0000000000001000", "0000000000000001", "0000000000000102")
     }
 
+    @Test func theSchemaRegistryReadsAndForwardsWrites() throws {
+        let (group, one) = ("0000000000001000", "0000000000000001")
+        try expectRequest(RegistryFetchCall(group: RaftGroupID(4096), offset: 1, confirms: true), "be", group, one, "01")
+        let piece = RegistryLogPiece(records: [RegistryLogRecord(key: ByteBuffer(string: "k"), value: nil)], next: 1, end: 1, epoch: 2)
+        try expectResponse(of: RegistryFetchCall.self, piece, "be01", "00000001", "01000000016b", "00", one, one, "00000002")
+        let write = RegistryWriteCall(method: "a", target: "b", body: ByteBuffer(string: "c"), principal: "d", address: "e")
+        try expectRequest(write, "bf", "0000000161", "0000000162", "0000000163", "0000000164", "0000000165")
+        try expectResponse(of: RegistryWriteCall.self, RegistryWriteResult(status: 200, body: "1"), "bf01", "000000c8", "0000000131")
+        try expectRequest(RegistryChangeReport(group: RaftGroupID(4096)), "c0", group)
+    }
+
     @Test func whenRecordsWereWritten() throws {
         let call = RecordTimesCall(offsets: [PartitionOffset(group: RaftGroupID(4096), offset: 3)])
         try expectRequest(call, "81", "00000001", "0000000000001000", "0000000000000003")

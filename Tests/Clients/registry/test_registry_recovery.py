@@ -1,0 +1,57 @@
+"""Schemas survive what records survive, and the id of a lost schema is not given to another."""
+
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from harness.archive import archiving_node
+from harness.cluster import Cluster
+from harness.faulty_store import FaultyStore
+from harness.node import Node
+from harness.restore import CONFIG, TIERED, flush, restore, write
+from harness.schemas import REGISTRY, TOPIC, call, framed, record, register
+from harness.waiting import until
+from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps(seconds=20)
+
+IMPATIENT = {**REGISTRY, "limits.schema-registry.wait-max-ms": "500"}
+
+
+def attempt(node: Node, field: str) -> dict:
+    return call(node, "POST", "/subjects/t-value/versions", {"schema": record(field)}, status=None)
+
+
+def test_a_restore_returns_the_schemas_and_skips_the_ids_of_those_that_were_not_archived(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    old = archiving_node(new_node, store.endpoint, {**CONFIG, **REGISTRY})
+    with Wire(old.host, old.port) as wire:
+        assert wire.create_topic("t", configs=TIERED) == 0
+    write(old, "t", [framed(register(old, "t-value", record("kept")), b"\2")])
+    flush(old)
+    lost = register(old, "t-value", record("lost"))
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, {**CONFIG, **IMPATIENT})
+    until("an early client is told of the restore", lambda: "archive restore" in attempt(new, "early")["message"])
+    restore(new)
+    assert until("a schema is registered", lambda: attempt(new, "new").get("id")) > lost
+    assert new.martlet("consume", "t") == '{"kept":1}\n'
+    until("the lost schema is not found", lambda: call(new, "GET", f"/schemas/ids/{lost}", status=None)["error_code"] == 40403)
+
+
+def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config=REGISTRY)
+    first, second, third = cluster.nodes
+    lost = register(first, "t-value", record("lost"))
+    first.martlet("topics", "reassign", TOPIC, "--replicas", "3", "--allow-lower-fault-tolerance")
+    until("only node 3 has the topic", lambda: [(p["leader"], p["replicas"]) for p in cluster.partitions(TOPIC)] == [(3, [3])])
+    assert call(second, "GET", "/subjects") == ["t-value"]
+    third.kill()
+    assert call(second, "GET", f"/schemas/ids/{lost}")["schema"] == record("lost")
+    shutil.rmtree(third.directory / "data")
+    third.launch()
+    until("the topic is recovered", lambda: f"{TOPIC}-0: recovered" in first.martlet("cluster", "recover", "--execute", status=None))
+
+    assert register(first, "other", record("new")) > lost
+    assert [call(node, "GET", "/subjects") for node in cluster.nodes] == [["other"]] * 3

@@ -1,0 +1,83 @@
+import Environment
+import RecordFormats
+import Testing
+
+@testable import SchemaRegistry
+
+@Suite struct RegistryLogTests {
+    private let registry = TestRegistry()
+
+    @Test(arguments: 1...5 as ClosedRange<UInt64>) func compactionChangesNoResponseAndFreesNoID(seed: UInt64) throws {
+        var (random, meanings) = (SeededRandom(seed: seed), [Int: String]())
+        func pick(_ count: Int) -> Int { Int.random(in: 1...count, using: &random) }
+        func state() throws -> [String] {
+            try ["/schemas?deleted=true", "/mode/s1", "/config/s1"].map { try registry.call("GET \($0)").text } + [
+                "\(registry.image.byteCount)"
+            ]
+        }
+        for _ in 1...300 {
+            let (subject, schema) = ("s\(pick(3))", TestRegistry.avro("f\(pick(8))"))
+            switch pick(9) {
+            case 1, 2: try registry.call("DELETE /subjects/\(subject)?permanent=\(pick(2) == 1)")
+            case 3, 4: try registry.call("DELETE /subjects/\(subject)/versions/\(pick(4))?permanent=\(pick(2) == 1)")
+            case 5: try registry.call("PUT /mode/\(subject)?force=true", #"{"mode":"\#(pick(3) == 1 ? "IMPORT" : "READWRITE")"}"#)
+            case 6:
+                let before = try state()
+                try registry.compact()
+                #expect(try state() == before)
+            default:
+                guard let id = try registry.register(subject, schema, pick(3) == 1 ? #""id":\#(pick(12)),"version":\#(pick(4)),"# : "").id
+                else { break }
+                #expect(meanings.updateValue(schema, forKey: id) ?? schema == schema)
+            }
+        }
+        #expect(registry.image.retired.count > 0)
+    }
+
+    @Test func anOrdinaryElectionSkipsNoID() throws {
+        try registry.register("s", TestRegistry.avro("a"))
+        registry.epoch += 3
+        #expect(try registry.register("s", TestRegistry.avro("b")).id == 2)
+    }
+
+    /// Each loss also takes the marker of the previous one.
+    @Test(arguments: [0, 3], [true, false]) func repeatedLossesNeverGiveAnIDTwice(kept: Int, isRestore: Bool) throws {
+        var ids: [Int] = []
+        for round in 1...4 {
+            for number in 1...30 { ids.append(try #require(registry.register("s\(number)", TestRegistry.avro("f\(round)_\(number)")).id)) }
+            try registry.reload(from: Array(registry.log.prefix(kept)))
+            registry.epoch = isRestore ? 1002 : max(registry.epoch, Int32(registry.clock.wallTime.milliseconds / 60_000)) + 2
+        }
+        #expect(ids == Set(ids).sorted())
+    }
+
+    @Test func aLossSkipsIDsAboveImportedOnesThatAreAheadOfTheClock() throws {
+        try registry.call("PUT /mode/s", #"{"mode":"IMPORT"}"#)
+        try registry.register("s", TestRegistry.avro("a"), #""id":1000000000,"#)
+        registry.epoch += 1000
+        #expect(try registry.register("t", TestRegistry.avro("b")).id == 1_000_100_000)
+    }
+
+    @Test func damagedRequestsAndRecordsAreRejectedWithoutATrap() throws {
+        var random = SeededRandom(seed: 1)
+        func damaged(_ text: String) -> String {
+            var bytes = Array(text.utf8)
+            let place = Int.random(in: bytes.indices, using: &random)
+            bytes[place] = #"%:./?"\{}[,-09é"#.utf8.randomElement(using: &random) ?? 0
+            return String(decoding: random.chance(0.1) ? bytes[...place] : bytes[...], as: UTF8.self)
+        }
+        let body =
+            #"{"schema":"\"int\"","version":-1,"metadata":{"tags":{"a":["b"]}},"references":[{"name":"R","subject":":.:s","version":1}]}"#
+        try registry.register("s", TestRegistry.avro("a"))
+        var codes: Set<Int> = []
+        for _ in 1...500 {
+            codes.insert(try registry.call("POST /subjects/t/versions", damaged(body)).code)
+            codes.insert(try registry.call("POST " + damaged("/contexts/.c/subjects/:.d:name/versions?format=x"), body).code)
+        }
+        #expect(codes.isSuperset(of: [200, 400, 404, 42201]) && codes.allSatisfy { $0 < 50000 })
+        let decoded = registry.log.map { key, value in
+            Result { try RegistryRecord(key: Array(key.utf8), value: value.map { Array(damaged($0).utf8) }) }
+        }
+        #expect(decoded.contains { if case .failure = $0 { true } else { false } })
+    }
+}
