@@ -91,7 +91,7 @@ let package = Package(
         module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
-        module("RecordFormats", [protobuf]),
+        module("RecordFormats", ["CPCRE2", protobuf]),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),

@@ -31,3 +31,21 @@ struct PayloadReader {
 
     static func unzigzag(_ value: UInt64) -> Int { Int(value >> 1) ^ -Int(value & 1) }
 }
+
+/// Writes what `PayloadReader` reads.
+extension [UInt8] {
+    mutating func appendVarint(_ value: UInt64) {
+        var rest = value
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(rest))
+    }
+
+    mutating func appendZigzag(_ value: Int) { appendVarint(UInt64(truncatingIfNeeded: (value << 1) ^ (value >> 63))) }
+
+    mutating func appendLittleEndian(_ bits: UInt64, count: Int) {
+        for index in 0..<count { append(UInt8(truncatingIfNeeded: bits >> (8 * index))) }
+    }
+}

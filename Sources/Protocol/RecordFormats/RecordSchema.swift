@@ -57,9 +57,10 @@ package final class RecordSchema: Sendable {
     /// - Throws: a `FormatError`.
     package init(type: String, texts: [String]) throws {
         textBytes = texts.reduce(0) { $0 + $1.utf8.count }
+        let budget = StepBudget(SchemaLimits().stepsMax, for: "parsing the schema")
         switch type {
-        case "AVRO" where !texts.isEmpty: parsed = .avro(try AvroSchema(texts))
-        case "PROTOBUF": parsed = .protobuf(try ProtoSchema(texts))
+        case "AVRO" where !texts.isEmpty: parsed = .avro(try AvroParser.parse(texts, strict: false, budget))
+        case "PROTOBUF": parsed = .protobuf(try ProtoSchema.linking(texts.map { SchemaImport(name: "", text: $0) }, budget))
         case "JSON": parsed = .json
         default: throw FormatError("the schema type \(type.prefix(40)) is not supported")
         }
@@ -111,7 +112,7 @@ package final class RecordSchema: Sendable {
         return String(subject[...end])
     }
 
-    private static func percentEncoded(_ text: String) -> String {
+    package static func percentEncoded(_ text: String) -> String {
         var encoded = ""
         for byte in text.utf8 {
             switch Unicode.Scalar(byte) {

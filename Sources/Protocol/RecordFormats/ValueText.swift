@@ -11,7 +11,7 @@ package enum ValueText {
     }
 
     /// - Parameter bytes: exactly 16.
-    static func uuid(_ bytes: ArraySlice<UInt8>) -> String {
+    package static func uuid(_ bytes: ArraySlice<UInt8>) -> String {
         [(0, 4), (4, 2), (6, 2), (8, 2), (10, 6)].map { hex(bytes.dropFirst($0).prefix($1)) }.joined(separator: "-")
     }
 
@@ -54,7 +54,7 @@ package enum ValueText {
     }
 
     /// The conversion takes quadratic time, so the size is limited. This allows over 300 digits.
-    private static let decimalBytesMax = 128
+    static let decimalBytesMax = 128
     private static let scaleMax = 1000
 
     /// - Parameter unscaled: an integer in big-endian two's complement.

@@ -33,11 +33,11 @@ struct AvroReader {
         case .union(let branches): try value(branches[index(below: branches.count, of: "a union")], depth: depth + 1, &json)
         case .array(let item): try blocks(of: item, isMap: false, depth: depth, &json)
         case .map(let item): try blocks(of: item, isMap: true, depth: depth, &json)
-        case .record(let names, let types):
+        case .record(let fields):
             try json.token("{")
-            for field in names.indices {
-                try json.key(names[field])
-                try value(types[field], depth: depth + 1, &json)
+            for field in fields {
+                try json.key(field.name)
+                try FormatError.inside(".\(field.name)") { try value(field.type, depth: depth + 1, &json) }
             }
             try json.append("}")
         }
@@ -56,12 +56,15 @@ struct AvroReader {
 
     private mutating func blocks(of item: Int, isMap: Bool, depth: Int, _ json: inout JSONWriter) throws {
         try json.token(isMap ? "{" : "[")
+        var position = 0
         while case let count = try input.zigzag(), count != 0 {
             // A negative count is followed by the block's size in bytes.
             if count < 0 { _ = try input.zigzag() }
             for _ in 0..<count.magnitude {
-                if isMap { try json.key(sized().validatedText()) }
-                try value(item, depth: depth + 1, &json)
+                let key = isMap ? try sized().validatedText() : nil
+                if let key { try json.key(key) }
+                try FormatError.inside(key.map { ".\($0)" } ?? "[\(position)]") { try value(item, depth: depth + 1, &json) }
+                position += 1
             }
         }
         try json.append(isMap ? "}" : "]")
@@ -70,7 +73,7 @@ struct AvroReader {
     /// A date or time that is out of range stays a number.
     private static func write(_ number: Int, as logical: AvroSchema.Logical?, _ json: inout JSONWriter) throws {
         var text: String?
-        switch logical {
+        switch json.discards ? nil : logical {
         case .date: text = ValueText.date(days: number)
         case .time(let perSecond):
             let (seconds, rest) = ValueText.floored(number, by: perSecond)
@@ -85,7 +88,7 @@ struct AvroReader {
 
     private static func write(_ bytes: ArraySlice<UInt8>, as logical: AvroSchema.Logical?, _ json: inout JSONWriter) throws {
         var inner = PayloadReader(bytes)
-        switch logical {
+        switch json.discards ? nil : logical {
         case .decimal(let scale): try json.string(ValueText.decimal(bytes, scale: scale))
         case .bigDecimal:
             let count = try inner.zigzag()

@@ -6,7 +6,7 @@ struct AvroSchema: Sendable {
         case fixed(size: Int, Logical?)
         case enumeration([String])
         case array(Int), map(Int), union([Int])
-        case record(names: [String], types: [Int])
+        case record([Field])
     }
 
     enum Logical: Sendable {
@@ -16,71 +16,65 @@ struct AvroSchema: Sendable {
         case decimal(scale: Int)
     }
 
-    private(set) var types: [Kind] = []
-    private(set) var root = 0
-    private var named: [String: Int] = [:]
+    struct Name: Sendable {
+        let full: String
+        let namespace: String
+        let simple: String
 
-    /// - Parameter texts: the referenced schemas, each before those that use it, and then the schema itself.
-    init(_ texts: [String]) throws {
-        for text in texts { root = try add(JSONValue(parsing: ArraySlice(text.utf8)), in: "") }
-    }
-
-    private mutating func add(_ kind: Kind) -> Int {
-        types.append(kind)
-        return types.count - 1
-    }
-
-    private mutating func add(_ json: JSONValue, in namespace: String) throws -> Int {
-        if let branches = json.items { return add(.union(try branches.map { try add($0, in: namespace) })) }
-        guard let name = json.string ?? json["type"]?.string else { return try add(required("type", of: json), in: namespace) }
-        switch name {
-        case "null": return add(.null)
-        case "boolean": return add(.boolean)
-        case "float": return add(.float)
-        case "double": return add(.double)
-        case "string": return add(.string)
-        case "int": return add(.int(Self.logical(json)))
-        case "long": return add(.long(Self.logical(json)))
-        case "bytes": return add(.bytes(Self.logical(json)))
-        case "array" where json.string == nil: return add(.array(try add(required("items", of: json), in: namespace)))
-        case "map" where json.string == nil: return add(.map(try add(required("values", of: json), in: namespace)))
-        default:
-            if json.string == nil, ["record", "error", "enum", "fixed"].contains(name) { return try define(name, json, in: namespace) }
-            guard let index = named[try FormatLimits.qualified(name, in: namespace)] ?? named[name] else {
-                throw FormatError("the type \(name) is not defined")
-            }
-            return index
+        /// A name with a dot has its own namespace.
+        init(_ text: String, in outer: String) throws {
+            let dot = text.utf8.lastIndex(of: UInt8(ascii: "."))
+            namespace = dot.map { String(decoding: text.utf8[..<$0], as: UTF8.self) } ?? outer
+            simple = dot.map { String(decoding: text.utf8[$0...].dropFirst(), as: UTF8.self) } ?? text
+            full = try FormatLimits.qualified(simple, in: namespace)
         }
     }
 
-    private mutating func define(_ kind: String, _ json: JSONValue, in outer: String) throws -> Int {
-        guard let name = json["name"]?.string else { throw FormatError("a type of kind \(kind) has no name") }
-        let full = try FormatLimits.qualified(name, in: name.contains(".") ? "" : json["namespace"]?.string ?? outer)
-        let index = add(.null)
-        named[full] = index
-        switch kind {
-        case "enum":
-            guard let symbols = json["symbols"]?.items else { throw FormatError("the enum \(full) has no symbols") }
-            types[index] = .enumeration(symbols.map { $0.string ?? "" })
-        case "fixed":
-            guard let size = json["size"]?.integer, size >= 0 else { throw FormatError("the fixed type \(full) has no valid size") }
-            types[index] = .fixed(size: size, Self.logical(json))
-        default:
-            guard let fields = json["fields"]?.items else { throw FormatError("the record \(full) has no fields") }
-            let namespace = full.lastIndex(of: ".").map { String(full[..<$0]) } ?? ""
-            let fieldTypes = try fields.map { try add(required("type", of: $0), in: namespace) }
-            types[index] = .record(names: try fields.map { try required("name", of: $0).string ?? "" }, types: fieldTypes)
-        }
-        return index
+    struct Field: Sendable {
+        var name: String
+        var type: Int
+        var doc: String?
+        var defaultValue: JSONValue?
+        var order: String
+        var aliases: [String]
+        var properties: [JSONValue.Member]
     }
 
-    private func required(_ name: String, of json: JSONValue) throws -> JSONValue {
-        guard let value = json[name] else { throw FormatError("\"\(name)\" is missing") }
-        return value
+    /// What a type has besides its encoding.
+    struct Details: Sendable {
+        /// Such as `int`, `record` or `union`.
+        var keyword: String
+        var name: Name?
+        var doc: String?
+        var aliases: [Name] = []
+        var defaultSymbol: String?
+        /// The members that Avro does not define, and those of the logical type.
+        var properties: [JSONValue.Member] = []
+
+        /// What identifies it among the branches of a union.
+        var label: String { name?.full ?? keyword }
+    }
+
+    var types: [Kind] = []
+    /// For each of `types`.
+    var details: [Details] = []
+    var root = 0
+    /// The full names of the referenced schemas.
+    var imported: Set<String> = []
+
+    /// The branches of a union, or else the type itself.
+    func branches(of type: Int) -> [Int] { if case .union(let branches) = types[type] { branches } else { [type] } }
+
+    /// A type's name for a message.
+    func summary(of type: Int) -> String {
+        guard case .union(let branches) = types[type] else {
+            return details[type].name == nil ? details[type].keyword : "\(details[type].keyword) \(details[type].label)"
+        }
+        return "[\(branches.prefix(10).map { details[$0].label.excerpt() }.joined(separator: ", "))\(branches.count > 10 ? ", ..." : "")]"
     }
 
     /// Nil for an unknown logical type, which Avro's specification says to ignore.
-    private static func logical(_ json: JSONValue) -> Logical? {
+    static func logical(_ json: JSONValue) -> Logical? {
         let name = json["logicalType"]?.string ?? ""
         let perSecond = name.hasSuffix("millis") ? 1000 : name.hasSuffix("micros") ? 1_000_000 : 1_000_000_000
         return switch name {

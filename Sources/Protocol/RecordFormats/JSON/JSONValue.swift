@@ -1,8 +1,10 @@
 /// Parsed JSON. Unlike Foundation's parsers, it keeps the order of members and every digit of a number.
-package enum JSONValue: Sendable {
-    package struct Member: Sendable {
-        var name: String
-        var value: JSONValue
+package enum JSONValue: Hashable, Sendable {
+    package struct Member: Hashable, Sendable {
+        package var name: String
+        package var value: JSONValue
+
+        package init(name: String, value: JSONValue) { (self.name, self.value) = (name, value) }
     }
 
     /// A number, `true`, `false` or `null`, as it was written.
@@ -12,8 +14,9 @@ package enum JSONValue: Sendable {
     case object([Member])
 
     /// - Throws: a `FormatError`.
-    package init(parsing bytes: ArraySlice<UInt8>) throws {
-        var parser = JSONParser(rest: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes)
+    package init(parsing bytes: ArraySlice<UInt8>, allowingComments: Bool = false) throws {
+        var parser = JSONParser(
+            rest: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes, allowsComments: allowingComments)
         self = try parser.document()
     }
 
@@ -23,8 +26,13 @@ package enum JSONValue: Sendable {
     }
 
     package var string: String? { if case .string(let text) = self { text } else { nil } }
-    var integer: Int? { if case .literal(let text) = self { Int(text) } else { nil } }
-    var items: [JSONValue]? { if case .array(let items) = self { items } else { nil } }
+    package var integer: Int? { if case .literal(let text) = self { Int(text) } else { nil } }
+    package var items: [JSONValue]? { if case .array(let items) = self { items } else { nil } }
+    package var members: [Member]? { if case .object(let members) = self { members } else { nil } }
+    package var boolean: Bool? { literal.flatMap { Bool($0) } }
+    package var isNull: Bool { literal == "null" }
+    var literal: String? { if case .literal(let text) = self { text } else { nil } }
+    var number: JSONNumber? { literal.flatMap { JSONNumber($0) } }
 
     /// A hash that reveals an edit. It ignores what tools such as jq change: spaces, escapes, the order of members, and how a number is
     /// written. Exports contain it, so it must never change.
@@ -65,6 +73,7 @@ private struct JSONParser {
     private static let valuesMax = 1_000_000
 
     var rest: ArraySlice<UInt8>
+    let allowsComments: Bool
     var values = 0
 
     mutating func document() throws -> JSONValue {
@@ -76,7 +85,13 @@ private struct JSONParser {
 
     private var invalid: FormatError { FormatError(rest.isEmpty ? "the JSON ends too early" : "invalid JSON at byte \(rest.startIndex)") }
 
-    private mutating func skipSpace() { rest = rest.drop { $0 == 0x20 || $0 == 0x0A || $0 == 0x0D || $0 == 0x09 } }
+    private mutating func skipSpace() {
+        while true {
+            rest = rest.drop { $0 == 0x20 || $0 == 0x0A || $0 == 0x0D || $0 == 0x09 }
+            guard allowsComments, let count = rest.commentLength else { return }
+            rest = rest.dropFirst(count)
+        }
+    }
 
     private mutating func skip(_ sign: Unicode.Scalar) -> Bool {
         guard rest.first == UInt8(ascii: sign) else { return false }
@@ -92,7 +107,7 @@ private struct JSONParser {
     private mutating func value(depth: Int) throws -> JSONValue {
         values += 1
         guard depth <= Self.depthMax, values <= Self.valuesMax else {
-            throw FormatError("the JSON has more than \(Self.depthMax) levels or \(Self.valuesMax) values")
+            throw FormatError.overLimit("the JSON has more than \(Self.depthMax) levels or \(Self.valuesMax) values")
         }
         if next(is: "\"") { return .string(try string()) }
         if skip("[") {

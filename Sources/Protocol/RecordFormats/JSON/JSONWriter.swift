@@ -6,14 +6,16 @@ struct JSONWriter {
     /// The bytes written, plus the work that wrote nothing.
     private(set) var work = 0
     private let workMax: Int
+    /// If true, the writer only counts, because its caller only validates.
+    let discards: Bool
 
-    init(workMax: Int) { self.workMax = workMax }
+    init(workMax: Int, discards: Bool = false) { (self.workMax, self.discards) = (workMax, discards) }
 
     var text: String { String(decoding: bytes, as: UTF8.self) }
 
     mutating func charge(_ amount: Int) throws {
         work += amount
-        guard work <= workMax else { throw FormatError("it decodes to more than \(workMax) bytes") }
+        guard work <= workMax else { throw FormatError.overLimit("it decodes to more than \(workMax) bytes") }
     }
 
     /// Writes a number, `true`, `false` or `null`, or an opening bracket.
@@ -25,7 +27,7 @@ struct JSONWriter {
     /// Writes text that no comma precedes, such as a closing bracket.
     mutating func append(_ text: String) throws {
         try charge(text.utf8.count)
-        bytes.append(contentsOf: text.utf8)
+        if !discards { bytes.append(contentsOf: text.utf8) }
     }
 
     mutating func key(_ name: String) throws {
@@ -36,6 +38,7 @@ struct JSONWriter {
     /// Also escapes the characters that control a terminal or change the direction of text.
     mutating func string(_ text: String) throws {
         try token("\"")
+        if discards { return }
         if text.utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
             try append(text)
         } else {
@@ -44,7 +47,7 @@ struct JSONWriter {
         try append("\"")
     }
 
-    mutating func base64(_ bytes: ArraySlice<UInt8>) throws { try string(Data(bytes).base64EncodedString()) }
+    mutating func base64(_ bytes: ArraySlice<UInt8>) throws { try string(discards ? "" : Data(bytes).base64EncodedString()) }
 
     /// JSON has no numbers for NaN and the infinities, so they become strings.
     /// - Parameter shortest: the value's text, at the precision with which it was stored.
@@ -93,6 +96,15 @@ struct JSONWriter {
 }
 
 extension ArraySlice<UInt8> {
+    /// The length of the comment at the start, in either of C's styles. Nil if there is none, or if it is not closed.
+    var commentLength: Int? {
+        guard first == UInt8(ascii: "/") else { return nil }
+        if starts(with: "//".utf8) { return prefix { $0 != 0x0A }.count }
+        guard starts(with: "/*".utf8) else { return nil }
+        let end = indices.dropFirst(3).first { self[$0] == UInt8(ascii: "/") && self[$0 - 1] == UInt8(ascii: "*") }
+        return end.map { $0 + 1 - startIndex }
+    }
+
     func validatedText() throws -> String {
         guard let text = String(validating: self, as: UTF8.self) else { throw FormatError("a string is not UTF-8") }
         return text

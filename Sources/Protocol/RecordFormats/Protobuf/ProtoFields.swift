@@ -1,7 +1,13 @@
 /// The fields of one Protobuf message as they are on the wire, by number.
 struct ProtoFields {
     struct Occurrence {
-        enum Encoding { case varint, fixed32, fixed64, delimited }
+        /// The raw value is the wire type.
+        enum Encoding: UInt64 {
+            case varint = 0
+            case fixed64 = 1
+            case delimited = 2
+            case fixed32 = 5
+        }
 
         var encoding: Encoding
         var bits: UInt64 = 0
@@ -17,14 +23,17 @@ struct ProtoFields {
     private(set) var byNumber: [Int: [Occurrence]] = [:]
 
     /// - Parameter parts: the occurrences of the message. Protobuf merges several as if they were concatenated.
-    init(_ parts: [Occurrence], _ json: inout JSONWriter) throws {
+    init(_ parts: [Occurrence], _ json: inout JSONWriter) throws { try self.init(parts) { try json.charge(Self.occurrenceWork) } }
+
+    /// - Parameter charge: called for each field that is read.
+    init(_ parts: [Occurrence], charge: () throws -> Void) throws {
         var order = 0
         for part in parts {
             guard part.encoding == .delimited else { throw FormatError("a message is encoded as a number") }
             var input = PayloadReader(part.bytes)
             while !input.rest.isEmpty {
                 let tag = try input.varint()
-                var occurrence = try Self.read(tag, &input, depth: 0, &json)
+                var occurrence = try Self.read(tag, &input, depth: 0, charge: charge)
                 order += 1
                 occurrence.order = order
                 byNumber[Int(tag >> 3), default: []].append(occurrence)
@@ -35,9 +44,15 @@ struct ProtoFields {
     /// The last value of a field; zero or empty if it is absent.
     subscript(number: Int) -> Occurrence { byNumber[number]?.last ?? Occurrence(encoding: .delimited) }
 
-    private static func read(_ tag: UInt64, _ input: inout PayloadReader, depth: Int, _ json: inout JSONWriter) throws -> Occurrence {
+    /// Reads one number of a packed field.
+    static func readPacked(_ encoding: Occurrence.Encoding, _ input: inout PayloadReader) throws -> Occurrence {
+        Occurrence(
+            encoding: encoding, bits: encoding == .varint ? try input.varint() : try input.littleEndian(encoding == .fixed32 ? 4 : 8))
+    }
+
+    static func read(_ tag: UInt64, _ input: inout PayloadReader, depth: Int, charge: () throws -> Void) throws -> Occurrence {
         try FormatLimits.check(depth: depth)
-        try json.charge(occurrenceWork)
+        try charge()
         guard tag >> 3 > 0, tag >> 32 == 0 else { throw FormatError("a field has the number \(tag >> 3)") }
         switch tag & 7 {
         case 0: return Occurrence(encoding: .varint, bits: try input.varint())
@@ -53,7 +68,7 @@ struct ProtoFields {
                 let content = start.dropLast(input.rest.count)
                 let inner = try input.varint()
                 if inner == tag + 1 { return Occurrence(encoding: .delimited, bytes: content) }
-                _ = try read(inner, &input, depth: depth + 1, &json)
+                _ = try read(inner, &input, depth: depth + 1, charge: charge)
             }
         default: throw FormatError("field \(tag >> 3) has the wire type \(tag & 7)")
         }

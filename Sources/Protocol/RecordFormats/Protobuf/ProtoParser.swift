@@ -1,220 +1,237 @@
-import SwiftProtobuf
-
-/// Parses a .proto file into the parts of its descriptor that decoding needs. It skips options, services and extensions, and leaves type
-/// names unresolved. It does not validate: the registry has done that.
+/// Parses the syntax of a .proto file: proto2, proto3 and editions. `ProtoRules` checks the rest.
 struct ProtoParser {
-    private typealias Message = Google_Protobuf_DescriptorProto
-    private typealias Field = Google_Protobuf_FieldDescriptorProto
+    private var tokens: ProtoTokens
 
-    private static let scalars: [String: Field.TypeEnum] = [
-        "double": .double, "float": .float, "int32": .int32, "int64": .int64, "uint32": .uint32, "uint64": .uint64, "sint32": .sint32,
-        "sint64": .sint64, "fixed32": .fixed32, "fixed64": .fixed64, "sfixed32": .sfixed32, "sfixed64": .sfixed64, "bool": .bool,
-        "string": .string, "bytes": .bytes,
-    ]
-
-    /// Ends the name of the entry type that is generated for a `map` field. No declared type can have such a name.
-    static let entrySuffix = " entry"
-
-    private var tokens: ArraySlice<String>
-
-    static func parse(_ text: String) throws -> Google_Protobuf_FileDescriptorProto {
-        var parser = ProtoParser(tokens: try tokens(of: ArraySlice(text.utf8))[...])
+    static func parse(_ text: String, _ budget: StepBudget) throws -> ProtoFile {
+        var parser = ProtoParser(tokens: try ProtoTokens(text, budget))
         return try parser.file()
     }
 
-    // MARK: - Tokens
-
-    /// Words with their dots, single signs, and strings. A string keeps its opening quote, so that it equals no other token.
-    private static func tokens(of text: ArraySlice<UInt8>) throws -> [String] {
-        var (rest, tokens) = (text.starts(with: [0xEF, 0xBB, 0xBF]) ? text.dropFirst(3) : text, [String]())
-        while let first = rest.first {
-            var count = 1
-            if rest.starts(with: "//".utf8) {
-                count = rest.prefix { $0 != 0x0A }.count
-            } else if rest.starts(with: "/*".utf8) {
-                count = 2
-                while count < rest.count, !rest.dropFirst(count).starts(with: "*/".utf8) { count += 1 }
-                count += 2
-            } else if first == UInt8(ascii: "\"") || first == UInt8(ascii: "'") {
-                while let byte = rest.dropFirst(count).first, byte != first { count += byte == UInt8(ascii: "\\") ? 2 : 1 }
-                tokens.append("\"" + String(decoding: rest.prefix(count).dropFirst(), as: UTF8.self))
-                count += 1
-            } else if first > 0x20 {
-                count = max(1, rest.prefix(while: isOfWord).count)
-                tokens.append(String(decoding: rest.prefix(count), as: UTF8.self))
+    private mutating func file() throws -> ProtoFile {
+        var file = ProtoFile()
+        while !tokens.peek().isEmpty {
+            if try tokens.skip(";") || declaration(into: &file.declarations, depth: 0) { continue }
+            if tokens.skip("service") {
+                file.services.append(try service())
+                continue
             }
-            guard count <= rest.count else { throw FormatError("a comment or a string is not closed") }
-            rest = rest.dropFirst(count)
-        }
-        return tokens
-    }
-
-    private static func isOfWord(_ byte: UInt8) -> Bool {
-        switch Unicode.Scalar(byte) {
-        case "a"..."z", "A"..."Z", "0"..."9", "_", ".": true
-        default: false
-        }
-    }
-
-    private mutating func next() throws -> String {
-        guard let token = tokens.popFirst() else { throw FormatError("the schema ends too early") }
-        return token
-    }
-
-    private mutating func skip(_ token: String) -> Bool {
-        guard tokens.first == token else { return false }
-        tokens = tokens.dropFirst()
-        return true
-    }
-
-    private mutating func expect(_ wanted: String) throws {
-        let token = try next()
-        guard token == wanted else { throw FormatError("expected \(wanted), but found \(token.prefix(40))") }
-    }
-
-    /// A name, which may be split after or before a dot.
-    private mutating func name() throws -> String {
-        var name = try next()
-        while name.hasSuffix(".") || tokens.first?.hasPrefix(".") == true { name += try next() }
-        return name
-    }
-
-    private mutating func number() throws -> Int32 {
-        try expect("=")
-        let sign = skip("-") ? "-" : ""
-        let text = try next().lowercased()
-        let radix = text.hasPrefix("0x") ? 16 : text.hasPrefix("0") ? 8 : 10
-        guard let number = Int32(sign + text.dropFirst(radix == 16 ? 2 : 0), radix: radix) else {
-            throw FormatError("expected a number, but found \(text.prefix(40))")
-        }
-        return number
-    }
-
-    /// Skips past the next of `ends` that is outside all brackets.
-    private mutating func skip(past ends: String...) throws {
-        var depth = 0
-        while true {
-            let token = try next()
-            if token == "{" || token == "[" { depth += 1 } else if token == "}" || token == "]" { depth -= 1 }
-            if depth <= 0, ends.contains(token) { return }
-        }
-    }
-
-    // MARK: - Definitions
-
-    private mutating func file() throws -> Google_Protobuf_FileDescriptorProto {
-        var file = Google_Protobuf_FileDescriptorProto()
-        while let token = tokens.popFirst() {
-            switch token {
-            case ";", "export", "local": break
-            case "syntax":
-                try expect("=")
-                file.syntax = String(try next().dropFirst())
-            case "package": file.package = try name()
-            case "message": file.messageType.append(try message(next(), depth: 0))
-            case "enum": file.enumType.append(try enumeration())
-            case "edition", "import", "option": try skip(past: ";")
-            case "service", "extend": try skip(past: "}")
-            default: throw FormatError("expected a definition, but found \(token.prefix(40))")
+            if file.syntax.isEmpty, ["syntax", "edition"].contains(tokens.peek()) {
+                let keyword = tokens.next()
+                try tokens.expect("=")
+                file.syntax = try tokens.string()[...].validatedText()
+                guard keyword == "syntax" ? ["proto2", "proto3"].contains(file.syntax) : UInt16(file.syntax) != nil else {
+                    throw tokens.error("the \(keyword) \"\(file.syntax.excerpt())\" is not known")
+                }
+            } else if file.package.isEmpty, tokens.skip("package") {
+                file.package = try FormatLimits.qualified(tokens.name(), in: "")
+            } else if tokens.skip("import") {
+                let modifier = ["public", "weak", "option"].contains(tokens.peek()) ? tokens.next() : ""
+                file.imports.append(ProtoFile.Import(path: try tokens.string()[...].validatedText(), modifier: modifier))
+            } else if tokens.skip("option") {
+                file.options.append(try option())
+            } else {
+                throw tokens.unexpected("a definition")
             }
+            try tokens.expect(";")
         }
         return file
     }
 
-    private mutating func enumeration() throws -> Google_Protobuf_EnumDescriptorProto {
-        var type = Google_Protobuf_EnumDescriptorProto()
-        type.name = try next()
-        try expect("{")
-        while !skip("}") {
-            if skip(";") { continue }
-            let name = try next()
-            if tokens.first == "=" {
-                var value = Google_Protobuf_EnumValueDescriptorProto()
-                (value.name, value.number) = (name, try number())
-                type.value.append(value)
+    /// Advances to the next statement of a block that is not an option. False after the closing brace.
+    private mutating func nextStatement(options: inout [ProtoOption]) throws -> Bool {
+        while !tokens.skip("}") {
+            if tokens.skip(";") { continue }
+            guard tokens.peek(1) != "=", tokens.skip("option") else { return true }
+            options.append(try option())
+            try tokens.expect(";")
+        }
+        return false
+    }
+
+    /// - Returns: false if the next statement is not a message, an enum or an extension.
+    private mutating func declaration(into declarations: inout ProtoFile.Declarations, depth: Int) throws -> Bool {
+        // A field's type may be named like a keyword.
+        guard tokens.peek(2) != "=" else { return false }
+        let visibility = ["export", "local"].contains(tokens.peek()) && ["message", "enum"].contains(tokens.peek(1)) ? tokens.next() : ""
+        if tokens.skip("message") {
+            declarations.messages.append(try message(tokens.identifier(), visibility: visibility, depth: depth + 1))
+        } else if tokens.skip("enum") {
+            declarations.enums.append(try enumeration(visibility: visibility))
+        } else if tokens.skip("extend") {
+            var extend = ProtoFile.Extend(type: try tokens.name())
+            try tokens.expect("{")
+            while !tokens.skip("}") { if !tokens.skip(";") { extend.fields.append(try field(depth: depth)) } }
+            declarations.extends.append(extend)
+        } else {
+            return false
+        }
+        return true
+    }
+
+    private mutating func message(_ name: String, visibility: String = "", depth: Int) throws -> ProtoFile.Message {
+        try FormatLimits.check(depth: depth)
+        var message = ProtoFile.Message(name: name, visibility: visibility)
+        try tokens.expect("{")
+        while try nextStatement(options: &message.options) {
+            if try declaration(into: &message.nested, depth: depth) { continue }
+            if tokens.skip("reserved") {
+                message.reserved.append(try ranges(max: ProtoFile.fieldNumberMax))
+            } else if tokens.skip("extensions") {
+                message.extensions.append(try ranges(max: ProtoFile.fieldNumberMax))
+            } else if tokens.skip("oneof") {
+                var oneof = ProtoFile.Oneof(name: try tokens.identifier())
+                try tokens.expect("{")
+                while try nextStatement(options: &oneof.options) { oneof.fields.append(try field(depth: depth)) }
+                message.oneofs.append(oneof)
+            } else {
+                message.fields.append(try field(depth: depth))
             }
-            try skip(past: ";")
+        }
+        return message
+    }
+
+    private mutating func field(depth: Int) throws -> ProtoFile.Field {
+        let label = ["optional", "required", "repeated"].contains(tokens.peek()) ? tokens.next() : ""
+        var field = ProtoFile.Field(label: label, type: try tokens.name(), name: "", number: 0, position: tokens.position)
+        if field.type == "map", tokens.skip("<") {
+            field.mapKey = try tokens.name()
+            try tokens.expect(",")
+            field.type = try tokens.name()
+            try tokens.expect(">")
+        }
+        field.name = try tokens.identifier()
+        try tokens.expect("=")
+        (field.number, field.options) = (try tokens.number(), try bracketedOptions())
+        if field.type == "group", field.mapKey == nil, tokens.peek() == "{" {
+            field.group = try message(field.name, depth: depth + 1)
+            (field.type, field.name) = (field.name, field.name.lowercased())
+        } else {
+            try tokens.expect(";")
+        }
+        return field
+    }
+
+    private mutating func enumeration(visibility: String) throws -> ProtoFile.Enum {
+        var type = ProtoFile.Enum(name: try tokens.identifier(), visibility: visibility)
+        try tokens.expect("{")
+        while try nextStatement(options: &type.options) {
+            if tokens.peek(1) != "=", tokens.skip("reserved") {
+                type.reserved.append(try ranges(max: ProtoFile.enumNumberMax))
+                continue
+            }
+            let name = try tokens.identifier()
+            try tokens.expect("=")
+            type.values.append((name, try tokens.number(), try bracketedOptions()))
+            try tokens.expect(";")
         }
         return type
     }
 
-    private mutating func message(_ name: String, depth: Int) throws -> Message {
-        try FormatLimits.check(depth: depth)
-        var message = Message()
-        message.name = name
-        var entries: [Message] = []
-        var oneof: Int32?
-        try expect("{")
-        while true {
-            let token = try next()
-            switch token {
-            case "}" where oneof == nil:
-                // The entries of maps come last, so that the declared messages keep their message indexes.
-                message.nestedType += entries
-                return message
-            case "}": oneof = nil
-            case ";", "export", "local": break
-            case "message": message.nestedType.append(try self.message(next(), depth: depth + 1))
-            case "enum": message.enumType.append(try enumeration())
-            case "extend": try skip(past: "}")
-            case "option", "reserved", "extensions":
-                // Registries print a map in this form if its schema was registered as a descriptor.
-                if tokens.starts(with: ["map_entry", "=", "true"]) { message.options.mapEntry = true }
-                try skip(past: ";")
-            case "oneof":
-                oneof = Int32(message.oneofDecl.count)
-                message.oneofDecl.append(Google_Protobuf_OneofDescriptorProto())
-                _ = try next()
-                try expect("{")
-            case "map" where tokens.first == "<":
-                let (field, entry) = try map()
-                message.field.append(field)
-                entries.append(entry)
-            default:
-                var field = try field(token, in: &message, depth: depth)
-                if let oneof { field.oneofIndex = oneof }
-                message.field.append(field)
+    private mutating func ranges(max: Int) throws -> ProtoFile.Ranges {
+        var ranges = ProtoFile.Ranges()
+        repeat {
+            if tokens.isAtString || ProtoTokens.isIdentifier(tokens.peek()) {
+                ranges.names.append(tokens.isAtString ? try tokens.string()[...].validatedText() : tokens.next())
+                continue
             }
+            let first = try tokens.number()
+            let last = !tokens.skip("to") ? first : tokens.skip("max") ? max : try tokens.number()
+            guard first <= last else { throw tokens.error("the range \(first) to \(last) is empty") }
+            ranges.numbers.append(first...last)
+        } while tokens.skip(",")
+        ranges.options = try bracketedOptions()
+        try tokens.expect(";")
+        return ranges
+    }
+
+    private mutating func service() throws -> ProtoFile.Service {
+        var service = ProtoFile.Service(name: try tokens.identifier())
+        try tokens.expect("{")
+        while try nextStatement(options: &service.options) {
+            try tokens.expect("rpc")
+            let (name, input) = (try tokens.identifier(), try argument())
+            try tokens.expect("returns")
+            var method = ProtoFile.Method(name: name, input: input, output: try argument())
+            if !tokens.skip(";") {
+                try tokens.expect("{")
+                if try nextStatement(options: &method.options) { throw tokens.unexpected("an option") }
+            }
+            service.methods.append(method)
         }
+        return service
     }
 
-    private mutating func field(_ first: String, in message: inout Message, depth: Int) throws -> Field {
-        let hasLabel = ["optional", "required", "repeated"].contains(first)
-        var type = hasLabel ? try next() : first
-        while type.hasSuffix(".") || tokens.first?.hasPrefix(".") == true { type += try next() }
-        var field = Self.field(try next(), try number(), type: type)
-        if first == "repeated" { field.label = .repeated }
-        field.proto3Optional = first == "optional"
-        if tokens.first == "[" { try skip(past: "]") }
-        if type == "group", tokens.first == "{" {
-            message.nestedType.append(try self.message(field.name, depth: depth + 1))
-            (field.typeName, field.name) = (field.name, field.name.lowercased())
-        } else {
-            try expect(";")
+    private mutating func argument() throws -> (type: String, isStream: Bool) {
+        try tokens.expect("(")
+        let isStream = tokens.peek(1) != ")" && tokens.skip("stream")
+        let type = try tokens.name()
+        try tokens.expect(")")
+        return (type, isStream)
+    }
+
+    // MARK: - Options
+
+    private mutating func bracketedOptions() throws -> [ProtoOption] {
+        guard tokens.skip("[") else { return [] }
+        var options: [ProtoOption] = []
+        while !tokens.skip("]") {
+            options.append(try option())
+            if tokens.peek() != "]" { try tokens.expect(",") }
         }
-        return field
+        return options
     }
 
-    private mutating func map() throws -> (Field, entry: Message) {
-        var entry = Message()
-        entry.options.mapEntry = true
-        try expect("<")
-        entry.field.append(Self.field("key", 1, type: try name()))
-        try expect(",")
-        entry.field.append(Self.field("value", 2, type: try name()))
-        try expect(">")
-        let name = try next()
-        entry.name = name + Self.entrySuffix
-        var field = Self.field(name, try number(), type: entry.name)
-        field.label = .repeated
-        try skip(past: ";")
-        return (field, entry)
+    private mutating func option() throws -> ProtoOption {
+        var path: [String] = []
+        var needsPart = true
+        while needsPart || tokens.peek().hasPrefix(".") {
+            if tokens.skip("(") {
+                path.append("(\(try tokens.name()))")
+                try tokens.expect(")")
+                needsPart = false
+                continue
+            }
+            let parts = tokens.peek().split(separator: ".").map(String.init)
+            guard !tokens.peek().isEmpty, parts.allSatisfy({ ProtoTokens.isIdentifier($0) }) else { throw tokens.unexpected("an option") }
+            path += parts
+            needsPart = tokens.next().hasSuffix(".")
+        }
+        try tokens.expect("=")
+        return ProtoOption(path: path, try value(depth: path.count))
     }
 
-    private static func field(_ name: String, _ number: Int32, type: String) -> Field {
-        var field = Field()
-        (field.name, field.number) = (name, number)
-        if let scalar = scalars[type] { field.type = scalar } else { field.typeName = type }
-        return field
+    /// A constant, or a message in Protobuf's text format.
+    private mutating func value(depth: Int) throws -> ProtoOption.Value {
+        try FormatLimits.check(depth: depth)
+        if tokens.isAtString { return .string(try tokens.string()) }
+        if tokens.skip("[") {
+            var items: [ProtoOption.Value] = []
+            while !tokens.skip("]") {
+                guard tokens.peek() != "[" else { throw tokens.unexpected("a value") }
+                items.append(try value(depth: depth))
+                if tokens.peek() != "]" { try tokens.expect(",") }
+            }
+            return .list(items)
+        }
+        guard let end = tokens.skip("{") ? "}" : tokens.skip("<") ? ">" : nil else { return .word(try tokens.word()) }
+        var (names, values) = ([String](), [String: [ProtoOption.Value]]())
+        while !tokens.skip(end) {
+            let name = try memberName()
+            _ = tokens.skip(":")
+            if values[name] == nil { names.append(name) }
+            // A level counts twice, because it may be printed inside a list.
+            values[name, default: []].append(try value(depth: depth + 2))
+            _ = tokens.skip(",") || tokens.skip(";")
+        }
+        return .message(
+            names.compactMap { name in values[name].map { ProtoOption(name, $0.count == 1 ? $0[0] : .list($0.flatMap(\.items))) } })
+    }
+
+    private mutating func memberName() throws -> String {
+        guard tokens.skip("[") else { return try tokens.name() }
+        var name = try tokens.name()
+        while tokens.skip("/") { name += try "/" + tokens.name() }
+        try tokens.expect("]")
+        return "[\(name)]"
     }
 }

@@ -60,7 +60,7 @@ struct ProtoReader {
 
     private func members(_ type: ProtoSchema.Message, _ found: ProtoFields, depth: Int, _ json: inout JSONWriter) throws {
         // Of the fields of a oneof, the last on the wire is set.
-        var latest: [Int32: Int] = [:]
+        var latest: [String: Int] = [:]
         for field in type.fields { if let oneof = field.oneof { latest[oneof] = max(latest[oneof] ?? 0, found[field.number].order) } }
         var unknown = found.byNumber
         for field in type.fields {
@@ -86,17 +86,14 @@ struct ProtoReader {
 
     private func list(of kind: ProtoSchema.Kind, _ occurrences: [Occurrence], depth: Int, _ json: inout JSONWriter) throws {
         try json.token("[")
-        let encoding = Self.encoding(of: kind)
+        let encoding = kind.encoding
         for occurrence in occurrences {
             guard occurrence.encoding == .delimited, encoding != .delimited else {
                 try value(of: kind, [occurrence], depth: depth, &json)
                 continue
             }
             var packed = PayloadReader(occurrence.bytes)
-            while !packed.rest.isEmpty {
-                let bits = encoding == .varint ? try packed.varint() : try packed.littleEndian(encoding == .fixed32 ? 4 : 8)
-                try scalar(kind, Occurrence(encoding: encoding, bits: bits), &json)
-            }
+            while !packed.rest.isEmpty { try scalar(kind, ProtoFields.readPacked(encoding, &packed), &json) }
         }
         try json.append("]")
     }
@@ -120,26 +117,17 @@ struct ProtoReader {
 
     private func value(of kind: ProtoSchema.Kind, _ occurrences: [Occurrence], depth: Int, _ json: inout JSONWriter) throws {
         if case .message(let index) = kind { return try message(index, occurrences, depth: depth + 1, &json) }
-        try scalar(kind, occurrences.last ?? Occurrence(encoding: Self.encoding(of: kind)), &json)
+        try scalar(kind, occurrences.last ?? Occurrence(encoding: kind.encoding), &json)
     }
 
     // MARK: - Scalars
 
-    private static func encoding(of kind: ProtoSchema.Kind) -> Occurrence.Encoding {
-        switch kind {
-        case .scalar(.float), .scalar(.fixed32), .scalar(.sfixed32): .fixed32
-        case .scalar(.double), .scalar(.fixed64), .scalar(.sfixed64): .fixed64
-        case .scalar(.string), .scalar(.bytes), .message, .unknown: .delimited
-        case .scalar, .enumeration: .varint
-        }
-    }
-
     private func scalar(_ kind: ProtoSchema.Kind, _ value: Occurrence, _ json: inout JSONWriter) throws {
         if case .unknown = kind { return value.encoding == .delimited ? try json.base64(value.bytes) : try json.token(String(value.bits)) }
-        guard value.encoding == Self.encoding(of: kind) else { throw FormatError("a field's wire type does not match the schema") }
+        guard value.encoding == kind.encoding else { throw FormatError("a field's wire type does not match the schema") }
         switch kind {
-        case .enumeration(_, isNull: true): try json.token("null")
-        case .enumeration(let names, _):
+        case .enumeration(_, _, isNull: true): try json.token("null")
+        case .enumeration(let names, _, _):
             let number = Int32(truncatingIfNeeded: value.bits)
             if let name = names[number] { try json.string(name) } else { try json.token(String(number)) }
         case .scalar(.string): try json.string(value.bytes.validatedText())
@@ -155,7 +143,7 @@ struct ProtoReader {
     }
 
     /// An integer or a boolean.
-    private static func text(_ type: ProtoSchema.Scalar, _ bits: UInt64) -> String {
+    static func text(_ type: ProtoSchema.Scalar, _ bits: UInt64) -> String {
         switch type {
         case .bool: bits == 0 ? "false" : "true"
         case .int32, .sfixed32: String(Int32(truncatingIfNeeded: bits))
@@ -170,7 +158,7 @@ struct ProtoReader {
     // MARK: - Well-known types
 
     /// The types that have a JSON form of their own.
-    private static let specialTypes = Set(
+    static let specialTypes = Set(
         [
             "Any", "Timestamp", "Duration", "FieldMask", "Struct", "Value", "ListValue", "DoubleValue", "FloatValue", "Int64Value",
             "UInt64Value", "Int32Value", "UInt32Value", "BoolValue", "StringValue", "BytesValue",

@@ -1,0 +1,184 @@
+/// A schema language, by its name in a registry's `schemaType`.
+package enum SchemaType: String, CaseIterable, Sendable {
+    case avro = "AVRO"
+    case protobuf = "PROTOBUF"
+    case json = "JSON"
+}
+
+/// A schema that another one references.
+package struct SchemaImport: Hashable, Sendable {
+    /// The reference's name: an Avro type, the path of a .proto file, or the URL in a `$ref`.
+    package var name: String
+    package var text: String
+
+    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+}
+
+/// Past a limit, an operation fails with an error that `isOverLimit`.
+package struct SchemaLimits: Sendable {
+    /// For a schema together with its imports.
+    package var textBytesMax = 4 << 20
+    package var importsMax = 200
+    /// For each operation, such as parsing a schema or comparing two. A step takes less than a microsecond.
+    package var stepsMax = 2_000_000
+
+    package init() {}
+}
+
+/// A schema with everything that a registry does with one. All operations are synchronous and bounded, but too slow for an event loop.
+package final class ParsedSchema: Sendable {
+    private enum Model {
+        case avro(AvroSchema)
+        case protobuf(ProtoFile, ProtoSchema)
+        case json(JSONValue, JSONSchema)
+    }
+
+    package let type: SchemaType
+    /// The size of the schema's text and that of its imports.
+    package let textBytes: Int
+    /// The text that a registry stores and compares. Parsing it gives the same text again.
+    package let canonicalText: String
+    private let model: Model
+    private let limits: SchemaLimits
+
+    /// - Parameters:
+    ///   - text: for Protobuf, a .proto file or its descriptor in base64.
+    ///   - imports: all that the schema references, directly or not, each before those that use it.
+    ///   - strict: false skips the checks that a schema from another registry may fail, such as those of names and defaults.
+    package init(type: SchemaType, text: String, imports: [SchemaImport] = [], strict: Bool = true, limits: SchemaLimits = SchemaLimits())
+        throws(FormatError)
+    {
+        let importBytes = imports.reduce(0) { $0 + $1.text.utf8.count }
+        let tooLarge = FormatError.overLimit("the schema and its references have more than \(limits.textBytesMax) bytes")
+        guard importBytes + text.utf8.count <= limits.textBytesMax else { throw tooLarge }
+        guard imports.count <= limits.importsMax else { throw .overLimit("the schema has more than \(limits.importsMax) references") }
+        let budget = StepBudget(limits.stepsMax, for: "parsing the schema")
+        let (model, canonical) = try FormatError.reporting { try Self.parse(type, text, imports, strict: strict, budget) }
+        guard importBytes + canonical.utf8.count <= limits.textBytesMax else { throw tooLarge }
+        (self.type, self.model, self.limits, canonicalText, textBytes) = (type, model, limits, canonical, importBytes + text.utf8.count)
+    }
+
+    private static func parse(_ type: SchemaType, _ text: String, _ imports: [SchemaImport], strict: Bool, _ budget: StepBudget) throws
+        -> (Model, canonical: String)
+    {
+        guard text.utf8.contains(where: { $0 > 0x20 }) else { throw FormatError("the schema is empty") }
+        switch type {
+        case .avro:
+            let schema = try AvroParser.parse(imports.map(\.text) + [text], strict: strict, budget)
+            return (.avro(schema), try AvroPrinter.text(of: schema.root, in: schema, as: .canonical, budget))
+        case .protobuf:
+            var schema = try ProtoSchema.linking(imports, budget)
+            let file = try schema.add(SchemaImport(name: ProtoSchema.rootFile, text: text), budget)
+            if strict { try ProtoRules(file, schema, budget).check() }
+            return (.protobuf(file, schema), try ProtoPrinter.text(of: file, budget))
+        case .json:
+            let document = try JSONValue(parsing: ArraySlice(text.utf8)).rewritten(numbers: JSONNumber.javaDecimalText)
+            return (.json(document, try JSONSchemaParser.parse(document, imports, strict: strict, budget)), document.compactText)
+        }
+    }
+
+    /// Canonical text in which order and spelling no longer matter where they have no meaning.
+    package func normalizedText() throws(FormatError) -> String {
+        let budget = StepBudget(limits.stepsMax, for: "normalizing the schema")
+        return try FormatError.reporting {
+            switch model {
+            case .avro(let schema): try AvroPrinter.text(of: schema.root, in: schema, as: .normalized, budget)
+            case .protobuf(let file, let schema):
+                try ProtoPrinter.text(of: ProtoNormalizer(schema: schema, budget: budget).normalized(file), budget)
+            case .json(let document, _): document.sortedByKey.compactText
+            }
+        }
+    }
+
+    /// The text for the REST API's `format` parameter. A format that the schema's type does not have gives the canonical text.
+    package func text(format: String) throws(FormatError) -> String {
+        let budget = StepBudget(limits.stepsMax, for: "formatting the schema")
+        return try FormatError.reporting {
+            switch (model, format.lowercased()) {
+            case (.avro(let schema), "resolved"): try AvroPrinter.text(of: schema.root, in: schema, as: .resolved, budget)
+            case (.protobuf(let file, let schema), "serialized"):
+                try ProtoDescriptorWriter(file: file, schema: schema, budget: budget).base64()
+            case (.protobuf(let file, _), "ignore_extensions"): try ProtoPrinter.text(of: file, printsExtensions: false, budget)
+            default: canonicalText
+            }
+        }
+    }
+
+    /// Why this schema may not follow an older one: the first few reasons, or none if it may.
+    /// - Parameter lenient: the `LENIENT` compatibility policy, which concerns only JSON Schema.
+    package func incompatibilities(with old: ParsedSchema, _ direction: CompatibilityDirection, lenient: Bool = false) throws(FormatError)
+        -> [Incompatibility]
+    {
+        let budget = StepBudget(limits.stepsMax, for: "comparing the schemas")
+        let found: [Incompatibility] = try FormatError.reporting {
+            switch direction == .backward ? (model, old.model) : (old.model, model) {
+            case (.avro(let reader), .avro(let writer)):
+                return try AvroCompatibility(reader: reader, writer: writer, direction, budget).check()
+            case (.protobuf(_, let reader), .protobuf(_, let writer)):
+                return try ProtoCompatibility(reader: reader, writer: writer, direction, budget).check()
+            case (.json(_, let reader), .json(_, let writer)):
+                return try JSONCompatibility(reader: reader, writer: writer, direction, lenient: lenient, budget).check()
+            default:
+                let problem = "the schema type changes from \(old.type.rawValue) to \(type.rawValue)"
+                return [Incompatibility("SCHEMA_TYPE_CHANGED", problem, remedy: "use another subject, or the compatibility level NONE")]
+            }
+        }
+        var seen: Set<Incompatibility> = []
+        return Array(found.filter { seen.insert($0).inserted }.prefix(Incompatibility.reportedMax))
+    }
+
+    /// Checks a key or a value. The error names the field.
+    /// - Parameters:
+    ///   - framing: what follows the schema id, in the header or in the data.
+    ///   - payload: the data, if the id is in a header.
+    package func validate(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil) throws(FormatError) {
+        let budget = Self.budget(for: payload ?? framing, "validating the record")
+        try FormatError.reporting {
+            switch model {
+            case .avro(let schema):
+                var output = JSONWriter(workMax: budget.remaining, discards: true)
+                try AvroReader.read(payload ?? framing, as: schema, into: &output)
+            case .protobuf(_, let schema):
+                var input = PayloadReader(framing)
+                let types = try schema.candidates(at: &input)
+                try ProtoValidator(schema: schema, budget: budget).check(payload ?? input.rest, asOneOf: types)
+            case .json(_, let schema): try JSONValidator(schema: schema, budget: budget).check(JSONValue(parsing: payload ?? framing))
+            }
+        }
+    }
+
+    /// The name that `RecordNameStrategy` uses: Avro's full name, the message that the record's indexes name, or the JSON Schema's title.
+    package func recordName(after framing: ArraySlice<UInt8>) throws(FormatError) -> String? {
+        switch model {
+        case .avro(let schema): return schema.details[schema.root].name?.full
+        case .json(let document, _): return document["title"]?.string
+        case .protobuf(_, let schema):
+            var input = PayloadReader(framing)
+            return try FormatError.reporting { try schema.candidates(at: &input).last.map { schema.messages[$0].name } }
+        }
+    }
+
+    /// Encodes JSON in the form that decoding gives. The result is what follows the schema id.
+    /// - Parameter message: the name of a Protobuf message; nil for the first.
+    package func encode(json: ArraySlice<UInt8>, message: String? = nil) throws(FormatError) -> [UInt8] {
+        // Defaults can make the result much larger than the input.
+        let budget = StepBudget(limits.stepsMax + 64 * json.count, for: "encoding the record")
+        return try FormatError.reporting {
+            let value = try JSONValue(parsing: json)
+            switch model {
+            case .avro(let schema): return try AvroWriter.payload(value, as: schema, budget)
+            case .protobuf(_, let schema):
+                let (type, indexes) = try schema.message(named: message)
+                return try indexes + ProtoWriter(schema: schema, budget: budget).message(value, as: type, depth: 0)
+            case .json(_, let schema):
+                try JSONValidator(schema: schema, budget: budget).check(value)
+                return Array(value.compactText.utf8)
+            }
+        }
+    }
+
+    /// The work for a record is proportional to its size, so that a batch of tiny records cannot occupy a thread.
+    private static func budget(for payload: ArraySlice<UInt8>, _ activity: String) -> StepBudget {
+        StepBudget(5000 + 32 * payload.count, for: activity)
+    }
+}
