@@ -26,7 +26,7 @@ public class RegistryUser {
         byte[] bytes = null;
         for (int number = 0; System.in.available() == 0; number++) {
             Schema schema = SchemaBuilder.record("Order").fields().name("f" + number).type().intType().intDefault(0).endRecord();
-            GenericRecord record = new GenericRecordBuilder(schema).set(0, number).build();
+            GenericRecord record = new GenericRecordBuilder(schema).set("f" + number, number).build();
             bytes = serializer.serialize("orders", record);
             require(deserializer.deserialize("orders", bytes).equals(record));
             System.out.println(ByteBuffer.wrap(bytes).getInt(1) + " " + schema);

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Browsing
 import ClusterTools
 import KafkaClient
 import KafkaRecords
