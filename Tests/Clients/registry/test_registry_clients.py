@@ -55,13 +55,13 @@ def test_serialized_records_pass_validation_and_are_decoded_everywhere(node: Nod
     topic = create(node, BY_ID, PAYLOADS)
     for conf in ({}, {"auto.register.schemas": False, "schema.id.serializer": header_schema_id_serializer}):
         writer, reader = (SchemaRegistryClient({"url": url(node)}) for _ in range(2))
-        value = shown = {"count": 7}
+        value = shown = {"count": 2**30, "price": 2**30}
         if kind == "Protobuf":
             shown = {"type": "disk", "labels": {"zone": "a"}}
             value = MonitoredResource(**shown)
             serialize, deserialize = ProtobufSerializer(MonitoredResource, writer, conf), ProtobufDeserializer(MonitoredResource, {}, reader)
         elif kind == "Avro":
-            serialize, deserialize = AvroSerializer(writer, record("count"), conf=conf), AvroDeserializer(reader)
+            serialize, deserialize = AvroSerializer(writer, record("count", "price"), conf=conf), AvroDeserializer(reader)
         else:
             serialize, deserialize = JSONSerializer(DOCUMENT, writer, conf=conf), JSONDeserializer(None, schema_registry_client=reader)
         context = SerializationContext(topic, MessageField.VALUE, [])
@@ -102,7 +102,7 @@ def test_consume_leaves_records_without_a_known_schema_unchanged(node: Node) -> 
 def test_no_client_changes_the_topic_and_an_outside_registry_keeps_its_own(node: Node) -> None:
     number = register(node, "kept", record("kept"))
     assert send(node, TOPIC, b"{}", key=b"{}") == KafkaError.TOPIC_EXCEPTION
-    for words in (["delete"], ["alter", "--config", "cleanup.policy=delete"], ["alter", "--partitions", "2"]):
+    for words in (["create"], ["delete"], ["alter", "--config", "cleanup.policy=delete"], ["alter", "--partitions", "2"]):
         assert "schema registry" in node.martlet("topics", words[0], TOPIC, *words[1:], status=1)
     assert TOPIC not in node.martlet("topics", "list")
 

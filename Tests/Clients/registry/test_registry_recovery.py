@@ -45,7 +45,7 @@ def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cl
     first, second, third = cluster.nodes
     lost = register(first, "t-value", record("lost"))
     first.martlet("topics", "reassign", TOPIC, "--replicas", "3", "--allow-lower-fault-tolerance")
-    until("only node 3 has the topic", lambda: [(p["leader"], p["replicas"]) for p in cluster.partitions(TOPIC)] == [(3, [3])])
+    until("only node 3 has the topic", lambda: not any(any((node.directory / "data/partitions").iterdir()) for node in (first, second)))
     assert call(second, "GET", "/subjects") == ["t-value"]
     third.kill()
     assert call(second, "GET", f"/schemas/ids/{lost}")["schema"] == record("lost")

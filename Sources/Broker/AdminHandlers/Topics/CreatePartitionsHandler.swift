@@ -20,15 +20,9 @@ struct CreatePartitionsHandler: RequestHandler {
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout CreatePartitionsRequest, for access: Access) -> Admission<CreatePartitionsResponse> {
-        var denied = access.withhold(from: &message.topics, .alter, on: .topic, name: \.name).map {
-            result($0.name, .topicAuthorizationFailed, nil)
+        .without(access.withhold(from: &message.topics, .alter, on: .topic, name: \.name)) { response, withheld in
+            response.results += withheld.map { result($0.name, .topicAuthorizationFailed, nil) }
         }
-        message.topics.removeAll { topic in
-            guard topic.name == RegistryTopic.name else { return false }
-            denied.append(result(topic.name, .invalidPartitions, "The schema registry's topic must keep its one partition"))
-            return true
-        }
-        return .without(denied) { response, denied in response.results += denied }
     }
 
     func handle(_ message: CreatePartitionsRequest, _ request: Request) {
@@ -38,7 +32,7 @@ struct CreatePartitionsHandler: RequestHandler {
         }
         let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
-        var wanted = message.topics.filter { times[$0.name] == 1 }.map { increase(of: $0, request) }
+        var wanted = message.topics.filter { times[$0.name] == 1 && $0.name != RegistryTopic.name }.map { increase(of: $0, request) }
         let offline = cluster.offlineNodes
         let (limits, validateOnly) = (localNode.limits.metadata, message.validateOnly)
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
@@ -64,6 +58,10 @@ struct CreatePartitionsHandler: RequestHandler {
             }
             response.results += repeated.map {
                 Self.result($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
+            }
+            if times[RegistryTopic.name] == 1 {
+                response.results.append(
+                    Self.result(RegistryTopic.name, .invalidPartitions, "The schema registry's topic must keep its one partition"))
             }
             response.results += throttled.map { Self.result($0.topic, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }

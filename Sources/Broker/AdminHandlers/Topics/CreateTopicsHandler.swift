@@ -43,20 +43,7 @@ struct CreateTopicsHandler: RequestHandler {
                 return true
             }
         }
-        let isTrial = message.validateOnly
-        message.topics.removeAll { topic in
-            guard topic.name == RegistryTopic.name, !isTrial, !restoresRegistry(topic, access) else { return false }
-            denied.append(failure(topic.name, .invalidTopic, "Topic name is invalid: '\(topic.name)' is reserved for the schema registry"))
-            return true
-        }
         return .without(denied) { response, denied in response.topics += denied }
-    }
-
-    /// A restore creates the registry's topic as the earlier cluster had it.
-    private static func restoresRegistry(_ topic: CreateTopicsRequest.CreatableTopic, _ access: Access) -> Bool {
-        let configs = Dictionary(topic.configs.map { ($0.name, $0.value ?? "") }) { $1 }
-        return access.hasOnCluster(.alter) && topic.numPartitions == 1 && RegistryTopic.problem(with: configs) == nil
-            && access.metadata.featureLevel >= FeatureLevel.schemaRegistry
     }
 
     func handle(_ message: CreateTopicsRequest, _ request: Request) {
@@ -69,6 +56,9 @@ struct CreateTopicsHandler: RequestHandler {
         var wanted = message.topics.filter { counts[$0.name] == 1 }.map { creation(of: $0, request) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
         let (validateOnly, access) = (message.validateOnly, accessControl.access(of: request))
+        // A restore also validates a topic without settings, to learn the cluster's defaults.
+        let reserved = wanted.firstIndex { $0.name == RegistryTopic.name && !validateOnly && !Self.restoresRegistry($0, access) }
+        if let reserved { wanted.remove(at: reserved) }
         let charge = MutationCharge(request, quotas: quotas, strictSince: 6, validateOnly: validateOnly)
         let defaults = topicCreator.topicDefaults
         let throttled = charge.reserve(&wanted) {
@@ -95,10 +85,21 @@ struct CreateTopicsHandler: RequestHandler {
             response.topics += repeated.map {
                 Self.failure($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
             }
+            if reserved != nil {
+                response.topics.append(
+                    Self.failure(RegistryTopic.name, .invalidTopic, "Topic name is invalid: it is reserved for the schema registry"))
+            }
             response.topics += throttled.map { Self.failure($0.name, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }
             leaderWaits.whenLed(groups, within: leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)) { request.respond(response) }
         }
+    }
+
+    /// A restore creates the registry's topic as the earlier cluster had it.
+    private static func restoresRegistry(_ topic: TopicCreation, _ access: Access) -> Bool {
+        let configs = Dictionary(topic.configs.map { ($0.name, $0.value ?? "") }) { $1 }
+        return access.hasOnCluster(.alter) && topic.partitions == 1 && RegistryTopic.problem(with: configs) == nil
+            && access.metadata.featureLevel >= FeatureLevel.schemaRegistry
     }
 
     private func creation(of topic: CreateTopicsRequest.CreatableTopic, _ request: Request) -> TopicCreation {
