@@ -78,9 +78,11 @@ def test_validation_accepts_only_nulls_and_ids_of_the_subject(node: Node) -> Non
     for value in (b"text", b"", framed(foreign, b"\2"), framed(999_999, b"\2")):
         assert send(node, topic, value) == KafkaError.INVALID_RECORD
     assert [send(node, topic, value, key=b"text") for value in (None, framed(own, bytes(5000)))] == [None, None]
+    newer = register(node, f"{topic}-value", record("c"))
+    write(node, topic, [framed(number, b"\2") for number in (own, newer, own)])
     call(node, "DELETE", f"/subjects/{topic}-value")
     assert send(node, topic, framed(own, b"\2")) == KafkaError.INVALID_RECORD
-    assert len(values(node, topic)) == 2
+    assert len(values(node, topic)) == 5
 
 
 def test_keys_are_validated_under_their_record_name(node: Node) -> None:

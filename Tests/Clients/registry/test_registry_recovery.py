@@ -4,6 +4,7 @@ import shutil
 from collections.abc import Callable
 
 import pytest
+from confluent_kafka import KafkaError, Producer
 
 from harness.archive import archiving_node
 from harness.cluster import Cluster
@@ -11,7 +12,7 @@ from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.restore import CONFIG, TIERED, flush, restore, write
 from harness.schemas import REGISTRY, TOPIC, call, framed, record, register
-from harness.waiting import until
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=20)
@@ -21,6 +22,20 @@ IMPATIENT = {**REGISTRY, "limits.schema-registry.wait-max-ms": "500"}
 
 def attempt(node: Node, field: str) -> dict:
     return call(node, "POST", "/subjects/t-value/versions", {"schema": record(field)}, status=None)
+
+
+def ids(node: Node) -> list[int]:
+    """From the node's first successful response."""
+    (listed,) = until("the node lists schemas", lambda: [r for r in [call(node, "GET", "/schemas", status=None)] if isinstance(r, list)])
+    return [each["id"] for each in listed]
+
+
+def produce(node: Node, schema_id: int) -> int | None:
+    """The error code of one attempt."""
+    producer, errors = Producer({"bootstrap.servers": node.address, "retries": 0}), []
+    producer.produce("t", framed(schema_id, b"\2"), on_delivery=lambda error, _: errors.append(error))
+    assert producer.flush(DEADLINE) == 0
+    return errors[0] and errors[0].code()
 
 
 def test_a_restore_returns_the_schemas_and_skips_the_ids_of_those_that_were_not_archived(new_node: Callable[..., Node], store: FaultyStore) -> None:
@@ -41,17 +56,21 @@ def test_a_restore_returns_the_schemas_and_skips_the_ids_of_those_that_were_not_
 
 
 def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(config=REGISTRY)
+    cluster = new_cluster(config=IMPATIENT)
     first, second, third = cluster.nodes
-    lost = register(first, "t-value", record("lost"))
+    lost = until("a schema is registered", lambda: attempt(first, "lost").get("id"))
     first.martlet("topics", "reassign", TOPIC, "--replicas", "3", "--allow-lower-fault-tolerance")
     until("only node 3 has the topic", lambda: not any(any((node.directory / "data/partitions").iterdir()) for node in (first, second)))
-    assert call(second, "GET", "/subjects") == ["t-value"]
+    first.martlet("topics", "create", "t", "--config", "confluent.value.schema.validation=true")
+    assert [ids(node) for node in cluster.nodes] == [[lost]] * 3
+
     third.kill()
     assert call(second, "GET", f"/schemas/ids/{lost}")["schema"] == record("lost")
+    write(first, "t", [framed(lost, b"\2")])
+    until("an unknown id gets a retriable error", lambda: produce(first, lost + 1) == KafkaError.NOT_ENOUGH_REPLICAS)
     shutil.rmtree(third.directory / "data")
     third.launch()
     until("the topic is recovered", lambda: f"{TOPIC}-0: recovered" in first.martlet("cluster", "recover", "--execute", status=None))
 
-    assert register(first, "other", record("new")) > lost
-    assert [call(node, "GET", "/subjects") for node in cluster.nodes] == [["other"]] * 3
+    new = until("a schema is registered", lambda: attempt(first, "new").get("id"))
+    assert new > lost and [ids(node) for node in cluster.nodes] == [[new]] * 3

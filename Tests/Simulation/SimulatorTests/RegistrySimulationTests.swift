@@ -43,6 +43,22 @@ import Testing
         #expect(try cluster.request("GET", "/subjects/s/versions/latest", on: outsiders[1])["id"]?.integer == 2)
     }
 
+    @Test func aNodeThatRestartsWithoutAMajorityLoadsTheSchemasOfItsReplica() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.register("int", on: 1)
+        try cluster.run(for: .seconds(2))
+        cluster.node(1)?.checkpointAll {}
+        try cluster.run(for: .seconds(1))
+        for id in cluster.nodeIDs { cluster.kill(id) }
+        cluster.start(1)
+        try cluster.run(until: "node 1 has the schema") { cluster.node(1)?.gateway.registry.image.schemaCount == 1 }
+        #expect(try cluster.request("GET", "/schemas/ids/2", on: 1)["error_code"]?.integer == 50004)
+
+        cluster.start(2)
+        try cluster.run(until: "the topic has a leader") { cluster.leader(among: [1, 2]) != nil }
+        #expect(try cluster.register("long", on: 1)["id"]?.integer == 2)
+    }
+
     @Test func aLeaderThatIsCutOffServesKnownSchemasButNothingOutdated() throws {
         let cluster = try ScriptedCluster(nodes: 3)
         try cluster.register("int", on: 1)

@@ -328,6 +328,22 @@ extension LimitKeys {
         Bytes of the newest batches of a partition kept in memory for consumers at the tail. Older ones are read from the \
         segment files.
         """,
+        "limits.schema-registry.bytes-max": """
+        Memory for all schemas, on each node. A version counts with its text and 640 bytes. At the limit new schemas are \
+        rejected.
+        """,
+        "limits.schema-registry.check-max-ms": """
+        How long one schema may be compared with the versions of its subject before the request is rejected.
+        """,
+        "limits.schema-registry.schema-bytes-max": """
+        Bytes of one schema's text. A larger schema is rejected. With all that it references, a schema may have at most 4 MiB.
+        """,
+        "limits.schema-registry.versions-max": """
+        Versions of one subject, including soft-deleted ones. Further versions are rejected.
+        """,
+        "limits.schema-registry.wait-max-ms": """
+        How long a request waits for the registry's leader before it fails with a retriable error.
+        """,
         "limits.scrub.bytes-per-second": """
         Bytes per second that the scrubber reads to verify the checksums of stored data, on all cores together.
         """,

@@ -34,7 +34,6 @@ package struct RegistryImage: Sendable {
     package init() {}
 
     package var schemaCount: Int { schemas.count }
-    package var subjectCount: Int { subjects.count }
     var contexts: [String] { Set(lastIDs.keys).union([Subject.defaultContext]).sorted() }
 
     func versions(of subject: Subject, withDeleted: Bool = false) -> [SubjectVersion] {

@@ -11,7 +11,7 @@ package struct RecordValidator {
         case invalid([RecordFault], mayBeOutdated: Bool)
     }
 
-    private enum Identifier: Equatable {
+    private enum Identifier: Hashable {
         case number(Int32)
         case guid(SchemaGUID)
     }
@@ -29,6 +29,8 @@ package struct RecordValidator {
     private let parser: ParsedSchemas
     /// The id that the previous key and value had, if the id alone decides. Most batches have only one.
     private var accepted: (key: Identifier?, value: Identifier?)
+    /// Spares a batch with alternating ids the search through a subject's versions.
+    private var found: [Subject: [Identifier: StoredSchema]] = [:]
 
     package init(_ rules: SchemaValidation, topic: String, image: RegistryImage, parser: ParsedSchemas) {
         (self.rules, self.topic, self.image, self.parser) = (rules, topic, image, parser)
@@ -90,8 +92,7 @@ package struct RecordValidator {
         case .topicRecordName: name = "\(topic)-\(try recordName(of: id, framing))"
         }
         let subject = try image.target(of: Subject(name, in: Subject.defaultContext))
-        let version = image.subjects[subject]?.last { !$0.isDeleted && (id == .number($0.schema.id) || id == .guid($0.schema.guid)) }
-        guard let schema = version?.schema else {
+        guard let schema = schema(id, of: subject) else {
             throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)'")
         }
         if rules.checksPayloads {
@@ -99,6 +100,25 @@ package struct RecordValidator {
         } else if strategy == .topicName || schema.content.type != .protobuf {
             if isKey { accepted.key = id } else { accepted.value = id }
         }
+    }
+
+    /// A subject's first id is searched from its latest version. A second id indexes all versions.
+    private mutating func schema(_ id: Identifier, of subject: Subject) -> StoredSchema? {
+        if let known = found[subject]?[id] { return known }
+        let isFirst = found[subject] == nil
+        guard found[subject]?.count ?? 0 <= 1 else { return nil }
+        var index: [Identifier: StoredSchema] = [:]
+        for version in (image.subjects[subject] ?? []).reversed() where !version.isDeleted {
+            let (number, guid) = (Identifier.number(version.schema.id), Identifier.guid(version.schema.guid))
+            if !isFirst {
+                (index[number], index[guid]) = (version.schema, version.schema)
+            } else if id == number || id == guid {
+                index[id] = version.schema
+                break
+            }
+        }
+        found[subject] = index
+        return index[id]
     }
 
     private func recordName(of id: Identifier, _ framing: Slice<UnsafeRawBufferPointer>) throws -> String {
