@@ -88,7 +88,7 @@ def lookups(seconds: int = 5) -> None:
         for rate in (0, 20_000):
             bench = pool.submit(node.martlet, "bench", "produce", "--rate", "1000", "--records", str(1000 * seconds))
             count = look_up(node, seconds + 2, rate) if rate else 0
-            print(f"a producer beside {count / (seconds + 2):.0f} look-ups a second:", *re.findall(r".*p99.*", bench.result())[:1])
+            print(f"a producer beside {count / (seconds + 2):.0f} look-ups a second: p99", re.findall(r'"p99":([\d.]+)', bench.result())[0], "ms")
 
 
 def size(count: int = 100_000) -> None:
@@ -110,7 +110,7 @@ def validation(count: int = 1_000_000) -> None:
     with running(1) as cluster:
         node, used = cluster.nodes[0], {"false": 0.0, "true": 0.0}
         value = framed(register(node, "true-value", '"bytes"'), bytes(95))
-        producer = Producer({"bootstrap.servers": node.address, "queue.buffering.max.messages": count})
+        producer = Producer({"bootstrap.servers": node.address, "queue.buffering.max.messages": count, "log_level": 0})
         for topic in list(used) * 3:
             node.martlet("topics", "create", topic, "--if-not-exists", "--config", f"confluent.value.schema.validation={topic}")
             before = cpu_seconds(node)

@@ -6,9 +6,11 @@ from collections.abc import Callable
 import pytest
 import requests
 
+from adapters import Java
 from harness.acls import CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.console import Api
+from harness.logins import PLAIN, SCRAM_256, Login
 from harness.node import Node
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.restore import write
@@ -70,3 +72,15 @@ def test_a_providers_token_names_the_user(new_node: Callable[..., Node], tmp_pat
     node = new_node({**REGISTRY, **CONFIG, "sasl.enabled.mechanisms": "OAUTHBEARER", **{f"sasl.oauthbearer.{k}": v for k, v in tokens.items()}})
     for token, status in ((provider.token("root"), 200), (provider.token("bob"), 403), (provider.token("root", lasts=-3600), 401)):
         call(node, "PUT", "/config", {"compatibility": "FULL"}, status=status, headers={"Authorization": f"Bearer {token}"})
+
+
+def test_a_plain_user_and_its_delegation_token_authenticate(new_node: Callable[..., Node]) -> None:
+    jaas = "'org.apache.kafka.common.security.plain.PlainLoginModule required user_root=\"secret\";'"
+    logins = {"sasl.enabled.mechanisms": f"{PLAIN},{SCRAM_256}", "listener.name.login.plain.sasl.jaas.config": jaas}
+    node = new_node({**REGISTRY, **CONFIG, **logins, "delegation.token.secret.key": "the same on all nodes"})
+    root = Java(f"127.0.0.1:{node.login_port}")
+    root.settings = Login(PLAIN, "root", "secret").java
+    token = root.call("create-token")
+    for user, password in (("root", "secret"), (token["id"], token["password"])):
+        assert register(node, "s", '"int"', auth=(user, password)) == 1
+        call(node, "GET", "/subjects", status=401, auth=(user, "wrong"))

@@ -27,7 +27,8 @@ package final class ParsedSchemas: Sendable {
         cache.withLock { cache in
             if cache.bytes > Self.cacheBytesMax { cache = Cache() }
             cache.entries[key] = (schema, parsed)
-            cache.bytes += parsed.textBytes + 256
+            // A Protobuf schema also holds the built-in imports.
+            cache.bytes += parsed.textBytes + (content.type == .protobuf ? 6 << 10 : 256)
         }
         return parsed
     }
