@@ -84,30 +84,52 @@ package final class RecordSchema: Sendable {
             owner = try await underSubject(id.path + "/versions")?.items?.first?["subject"]?.string
         }
         let type = root["schemaType"]?.string ?? "AVRO"
-        var (texts, seen, bytes) = ([String](), Set<String>(), 0)
-        func add(_ entry: JSONValue, of owner: String) async throws {
-            guard let text = entry["schema"]?.string else { throw FormatError("the registry's response has no schema", isOfRegistry: true) }
-            bytes += text.utf8.count
+        let imports = type == "JSON" ? [] : try await imports(of: root, in: owner ?? "", get: get)
+        return try RecordSchema(type: type, texts: imports.map(\.text) + [text(of: root)])
+    }
+
+    /// Reads all that a schema references, directly or not, each before those that use it.
+    /// - Parameters:
+    ///   - root: a registry's response with the schema.
+    ///   - owner: its subject.
+    package static func imports(of root: JSONValue, in owner: String, get: (String) async throws -> JSONValue) async throws
+        -> [SchemaImport]
+    {
+        var (imports, seen, bytes) = ([SchemaImport](), Set<[String]>(), 0)
+        func addReferences(of entry: JSONValue, in owner: String) async throws {
+            bytes += try text(of: entry).utf8.count
             guard bytes <= textBytesMax, seen.count <= referencesMax else {
                 throw FormatError("it has more than \(textBytesMax) bytes or \(referencesMax) references")
             }
-            for reference in type == "JSON" ? [] : entry["references"]?.items ?? [] {
-                guard let name = reference["subject"]?.string, let version = reference["version"]?.integer else {
+            for reference in entry["references"]?.items ?? [] {
+                guard let written = reference["subject"]?.string, let version = reference["version"]?.integer else {
                     throw FormatError("a reference has no subject or no version")
                 }
-                let subject = context(of: name).isEmpty ? context(of: owner) + name : name
+                let (name, subject) = (reference["name"]?.string ?? "", subject(written, referencedFrom: owner))
                 // Old records may need a version that has been soft-deleted since.
                 let path = "/subjects/\(percentEncoded(subject))/versions/\(version == -1 ? "latest" : String(version))?deleted=true"
-                if seen.insert(path).inserted { try await add(get(path), of: subject) }
+                guard seen.insert([name, path]).inserted else { continue }
+                let target = try await get(path)
+                try await addReferences(of: target, in: subject)
+                imports.append(SchemaImport(name: name, text: try text(of: target)))
             }
-            texts.append(text)
         }
-        try await add(root, of: owner ?? "")
-        return try RecordSchema(type: type, texts: texts)
+        try await addReferences(of: root, in: owner)
+        return imports
     }
 
-    /// The `:.NAME:` that begins a subject outside the default context. A reference without one is in the context of its schema.
-    private static func context(of subject: String) -> String {
+    private static func text(of entry: JSONValue) throws -> String {
+        guard let text = entry["schema"]?.string else { throw FormatError("the registry's response has no schema", isOfRegistry: true) }
+        return text
+    }
+
+    /// A reference without a context is in that of its schema.
+    package static func subject(_ name: String, referencedFrom owner: String) -> String {
+        context(of: name).isEmpty ? context(of: owner) + name : name
+    }
+
+    /// The `:.NAME:` that begins a subject outside the default context.
+    package static func context(of subject: String) -> String {
         guard subject.hasPrefix(":."), let end = subject.dropFirst().firstIndex(of: ":") else { return "" }
         return String(subject[...end])
     }

@@ -63,11 +63,11 @@ struct AvroWriter {
         }
     }
 
-    /// Branches that could round a number, or take text for base64, are tried last.
+    /// Branches that could round a number, take a record for a map, or take text for base64 are tried last.
     private func rank(_ type: Int) -> Int {
         switch schema.types[type] {
         case _ where isInDefault: 0
-        case .double: 1
+        case .double, .map: 1
         case .float, .bytes, .fixed: 2
         default: 0
         }

@@ -24,7 +24,11 @@ extension JSONValue {
     }
 
     /// The same text for values that JSON Schema calls equal.
-    var identity: String { mappingLiterals { JSONNumber($0)?.identity ?? $0 }.sortedByKey.compactText }
+    var identity: String {
+        let text = mappingLiterals { JSONNumber($0)?.identity ?? $0 }.sortedByKey.compactText
+        // Swift calls composed and decomposed letters equal, so each byte becomes a letter of its own.
+        return text.utf8.allSatisfy { $0 < 0x80 } ? text : String(decoding: text.utf8.map(UInt16.init), as: UTF16.self)
+    }
 
     /// A short description for a message.
     var summary: String {

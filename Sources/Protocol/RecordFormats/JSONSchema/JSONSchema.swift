@@ -18,7 +18,7 @@ struct JSONSchema: Sendable {
             "null": .null,
         ]
 
-        var each: [Types] { (0..<7).map { Types(rawValue: 1 << $0) }.filter(contains) }
+        var each: [Types] { (0..<7).reversed().map { Types(rawValue: 1 << $0) }.filter(contains) }
 
         var description: String {
             let names = Self.named.filter { $1 == .number ? contains(.fraction) : contains($1) && ($1 != .integer || !contains(.fraction)) }

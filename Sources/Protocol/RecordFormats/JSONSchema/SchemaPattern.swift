@@ -18,6 +18,10 @@ final class SchemaPattern: Equatable, Sendable {
         PCRE2_ERROR_END_BACKSLASH, PCRE2_ERROR_MISSING_SQUARE_BRACKET, PCRE2_ERROR_QUANTIFIER_INVALID,
         PCRE2_ERROR_MISSING_CLOSING_PARENTHESIS, PCRE2_ERROR_UNMATCHED_CLOSING_PARENTHESIS,
     ]
+    /// Common names of Unicode properties in JavaScript and Java, and PCRE2's for them.
+    private static let propertyNames = [
+        "Letter": "L", "Lowercase_Letter": "Ll", "Uppercase_Letter": "Lu", "Number": "N", "Digit": "Nd", "Alnum": "Xan", "Punctuation": "P",
+    ]
 
     let text: String
     let isMalformed: Bool
@@ -54,7 +58,9 @@ final class SchemaPattern: Equatable, Sendable {
             bytes.append(byte)
             (followsClass, isEscaped) = (isEscaped && "dswDSW".utf8.contains(byte), !isEscaped && byte == UInt8(ascii: "\\"))
         }
-        return String(decoding: bytes, as: UTF8.self)
+        let source = String(decoding: bytes, as: UTF8.self)
+        guard source.contains("\\p{") else { return source }
+        return propertyNames.reduce(source) { $0.replacing("\\p{\($1.key)}", with: "\\p{\($1.value)}") }
     }
 
     /// Whether the pattern is found anywhere in the text.
