@@ -259,7 +259,7 @@ let package = Package(
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
-        tests("RecordFormatsTests", ["RecordFormats", "Environment"]),
+        tests("RecordFormatsTests", ["RecordFormats", "Environment", protobuf], exclude: ["oracle-cases.jsonl"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
         tests("AuthenticationTests", ["Authentication", "Environment"]),
         tests("EnvironmentTests", ["Environment"]),

@@ -4,7 +4,7 @@ import RecordFormats
 import Testing
 
 /// The JSON of a payload, or "error: " and the reason.
-private func decode(_ payload: [UInt8], _ schema: RecordSchema, isKey: Bool = false) throws -> String {
+func decode(_ payload: [UInt8], _ schema: RecordSchema, isKey: Bool = false) throws -> String {
     let field = try #require(([0, 0, 0, 0, 7] + payload).withUnsafeBytes { EncodedField($0, as: .auto, isKey: isKey, header: nil) })
     var work = 0
     switch field.decoded(with: .success(schema), work: &work) {
@@ -116,7 +116,7 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
 
     @Test func manyFieldsInAVeryDeepPackageAreRejected() throws {
         let (scope, fields) = (String(repeating: "a.", count: 500), String(repeating: "T t = 1;", count: 1000))
-        #expect(throws: FormatError("it has too many fields in deeply nested packages or messages")) {
+        #expect(throws: FormatError.overLimit("parsing the schema is too much work, and was given up: simplify the schema")) {
             try proto("package \(scope)a; message M { \(fields) }")
         }
     }

@@ -1,0 +1,190 @@
+import RecordFormats
+
+/// Copies the subjects of one registry to another, with their ids, version numbers, soft deletions and settings. It only reads the source.
+/// A repetition copies what is new, and completes a run that was interrupted.
+package final class RegistryImport {
+    package struct Report: Encodable {
+        package var subjects = 0
+        package var imported = 0
+        package var unchanged = 0
+        package var deleted = 0
+        /// What the target has rejected. Everything else was copied.
+        package var problems: [String] = []
+    }
+
+    private struct Key: Hashable {
+        var subject: String
+        var number: Int
+    }
+
+    private static let importMode = "IMPORT"
+
+    private let source: RegistryClient
+    private let target: RegistryClient
+    /// `:.NAME:` for the context that receives the source's default context, or empty.
+    private let prefix: String
+    private var report = Report()
+    private var liveVersions: [String: [Int]] = [:]
+    /// Whether the target has each version that was examined.
+    private var outcomes: [Key: Bool] = [:]
+    /// The versions that the target has, each after those that it references.
+    private var copied: [Key] = []
+    /// The target's subjects that are in IMPORT mode for this run, with the mode of their own that they get afterwards.
+    private var unlocked: [String: String?] = [:]
+
+    package init(from source: RegistryClient, to target: RegistryClient, context: String?) {
+        (self.source, self.target, prefix) = (source, target, context.map { ":.\($0.trimmingPrefix(".")):" } ?? "")
+    }
+
+    /// - Parameter progress: receives the number of subjects that are done, and their total.
+    package func run(progress: (Int, Int) -> Void) async throws -> Report {
+        do {
+            try await copyAll(progress: progress)
+            try await restoreModes()
+        } catch let failure {
+            do { try await restoreModes() } catch {
+                throw FormatError("\(failure). \(unlocked.count) subjects may still be in IMPORT mode: run the import again")
+            }
+            throw FormatError("\(failure). Versions imported before the error: \(report.imported)")
+        }
+        return report
+    }
+
+    private func copyAll(progress: (Int, Int) -> Void) async throws {
+        let subjects = try await source.subjects(withDeleted: true)
+        report.subjects = subjects.count
+        for (index, subject) in subjects.enumerated() {
+            for number in try await source.versions(of: subject, withDeleted: true) { _ = try await copy(Key(subject: subject, number: number)) }
+            progress(index + 1, subjects.count)
+        }
+        // A version can be deleted only after those that reference it.
+        for key in copied.reversed() where try await !live(key.subject).contains(key.number) {
+            let subject = renamed(key.subject)
+            guard try await target.versions(of: subject).contains(key.number) else { continue }
+            try await unlock(subject)
+            if try await attempt("DELETE", "\(RegistryClient.path("subjects", subject))/versions/\(key.number)", about: key) { report.deleted += 1 }
+        }
+        // A subject of which no version could be copied may be somebody else's.
+        let own = Set(copied.map(\.subject))
+        for scope in Set(own.map(RecordSchema.context) + (report.problems.isEmpty ? [""] : [])).sorted() { try await copyConfig(of: scope, isSubject: false) }
+        for subject in subjects where own.contains(subject) {
+            try await copyConfig(of: subject, isSubject: true)
+            try await copyMode(of: subject)
+        }
+    }
+
+    private func renamed(_ subject: String) -> String { RecordSchema.context(of: subject).isEmpty ? prefix + subject : subject }
+
+    /// It is read after the list of all versions, so a version that is registered in between is not taken for a deleted one.
+    private func live(_ subject: String) async throws -> [Int] {
+        if liveVersions[subject] == nil { liveVersions[subject] = try await source.versions(of: subject) }
+        return liveVersions[subject] ?? []
+    }
+
+    /// - Returns: false if the target rejects the request for its content.
+    private func attempt(_ method: String, _ path: String, _ body: JSONValue? = nil, about key: Key?) async throws -> Bool {
+        do {
+            try await target.send(method, path, body)
+            return true
+        } catch let error as RegistryClient.Rejection where [409, 413, 422].contains(error.status) {
+            report.problems.append("\(key.map { "\($0.subject), version \($0.number)" } ?? path): \(error)")
+            return false
+        }
+    }
+
+    // MARK: - Versions
+
+    private func copy(_ key: Key) async throws -> Bool {
+        if let outcome = outcomes[key] { return outcome }
+        outcomes[key] = false
+        let path = "\(RegistryClient.path("subjects", key.subject))/versions/\(key.number)?deleted=true"
+        guard let json = try await source.find(path) else {
+            report.problems.append("\(key.subject), version \(key.number): the source does not have it")
+            return false
+        }
+        let version = try RegisteredVersion(json, of: key.subject)
+        var references: [JSONValue] = []
+        for (reference, written) in zip(version.references, json["references"]?.items ?? []) {
+            let number = reference.version == -1 ? try await source.versions(of: reference.subject).last ?? -1 : reference.version
+            guard try await copy(Key(subject: reference.subject, number: number)) else {
+                report.problems.append("\(key.subject), version \(key.number): its reference \(reference.name) was not imported")
+                return false
+            }
+            // The spelling of the subject is part of the GUID, so it changes only if it must.
+            let moves = !prefix.isEmpty && written["subject"]?.string?.hasPrefix(":.:") == true
+            let subject = moves ? .string(renamed(reference.subject)) : written["subject"]
+            references.append(JSONValue(members: ["name": written["name"], "subject": subject, "version": .literal(String(number))]))
+        }
+        guard try await register(version, references: references) else { return false }
+        outcomes[key] = true
+        copied.append(key)
+        return true
+    }
+
+    private func register(_ version: RegisteredVersion, references: [JSONValue]) async throws -> Bool {
+        func body(_ json: JSONValue, _ references: [JSONValue]) -> JSONValue {
+            JSONValue(members: [
+                "id": json["id"], "version": json["version"], "schemaType": json["schemaType"] ?? .string(SchemaType.avro.rawValue),
+                "schema": json["schema"], "references": .array(references), "metadata": json["metadata"], "ruleSet": json["ruleSet"],
+            ]).sortedByKey
+        }
+        let (subject, wanted) = (renamed(version.subject), body(version.json, references))
+        let path = "\(RegistryClient.path("subjects", subject))/versions"
+        let existing = try await target.find("\(path)/\(version.number)?deleted=true")
+        if existing.map({ body($0, $0["references"]?.items ?? []) }) != wanted {
+            try await unlock(subject)
+            guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else { return false }
+        }
+        if existing == nil { report.imported += 1 } else { report.unchanged += 1 }
+        return true
+    }
+
+    // MARK: - Settings
+
+    private func copyConfig(of scope: String, isSubject: Bool) async throws {
+        let path = RegistryClient.path("config", renamed(scope))
+        guard let members = try await source.find(RegistryClient.path("config", scope))?.members else { return }
+        let current = try await target.find(path)
+        let changed = members.filter { !$0.value.isNull && current?[$0.name]?.sortedByKey != $0.value.sortedByKey }
+        guard !changed.isEmpty else { return }
+        if isSubject { try await unlock(renamed(scope)) }
+        let body = members.map { JSONValue.Member(name: $0.name == "compatibilityLevel" ? "compatibility" : $0.name, value: $0.value) }
+        _ = try await attempt("PUT", path, .object(body), about: nil)
+    }
+
+    private func ownMode(of subject: String, in registry: RegistryClient) async throws -> String? {
+        try await registry.find(RegistryClient.path("mode", subject))?["mode"]?.string
+    }
+
+    /// The mode of the whole source is not copied, because a migration makes that read-only. Some registries report it for each subject.
+    private func copyMode(of subject: String) async throws {
+        var wanted = try await ownMode(of: subject, in: source)
+        if wanted != nil, try await [ownMode(of: "", in: source), Self.importMode].contains(wanted) { wanted = nil }
+        let current = try await ownMode(of: renamed(subject), in: target)
+        guard current == Self.importMode || wanted != nil && wanted != current else { return }
+        try await unlock(renamed(subject))
+        if let wanted { unlocked[renamed(subject)] = wanted }
+    }
+
+    private func setMode(_ mode: String, of subject: String) async throws {
+        try await target.send("PUT", RegistryClient.path("mode", subject) + "?force=true", JSONValue(members: ["mode": .string(mode)]))
+    }
+
+    private func unlock(_ subject: String) async throws {
+        guard !unlocked.keys.contains(subject) else { return }
+        let current = try await ownMode(of: subject, in: target)
+        try await setMode(Self.importMode, of: subject)
+        unlocked.updateValue(current == Self.importMode ? nil : current, forKey: subject)
+    }
+
+    private func restoreModes() async throws {
+        for (subject, mode) in unlocked.sorted(by: { $0.key < $1.key }) {
+            if let mode {
+                try await setMode(mode, of: subject)
+            } else if try await ownMode(of: subject, in: target) != nil {
+                try await target.send("DELETE", RegistryClient.path("mode", subject))
+            }
+            unlocked.removeValue(forKey: subject)
+        }
+    }
+}

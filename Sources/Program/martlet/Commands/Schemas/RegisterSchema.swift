@@ -1,0 +1,162 @@
+import ArgumentParser
+import ClusterTools
+import NIOCore
+import RecordFormats
+
+/// A schema in a file, and the subject that it is meant for.
+struct SchemaFileOptions: ParsableArguments {
+    enum Language: String, ExpressibleByArgument, CaseIterable {
+        case avro, protobuf, json
+    }
+
+    @Argument(help: "The subject. Serializers use TOPIC-value and TOPIC-key.", transform: SchemaCommandOptions.subject) var subject: String
+
+    @Argument(help: "The file with the schema, or - for standard input.", completion: .file()) var file: String
+
+    @Option(help: "The schema's type. Default: by the file's ending, .avsc, .proto or .json.") var type: Language?
+
+    @Option(
+        name: .customLong("reference"),
+        help: ArgumentHelp(
+            "A schema that this one uses, by its Avro name, import path or $ref; may be repeated. The default version is the latest.",
+            valueName: "name=subject[:version]"))
+    var references: [String] = []
+
+    @Flag(help: "Normalize the schema, so that order and spelling make no new version.") var normalize = false
+
+    var path: String { RegistryClient.path("subjects", subject) }
+
+    func validate() throws { _ = try (language(), references.map(Self.reference)) }
+
+    private func language() throws -> Language {
+        let endings: [Substring: Language] = ["avsc": .avro, "proto": .protobuf, "json": .json]
+        guard let language = type ?? endings[file.lowercased().split(separator: ".").last ?? ""] else {
+            throw ValidationError("give --type avro, protobuf or json")
+        }
+        return language
+    }
+
+    private static func reference(_ text: String) throws -> JSONValue {
+        let parts = text.split(separator: "=", maxSplits: 1)
+        guard parts.count == 2 else { throw ValidationError("--reference \(text): expected NAME=SUBJECT or NAME=SUBJECT:VERSION") }
+        var (subject, version) = (parts[1], -1)
+        if let colon = subject.lastIndex(of: ":"), let number = Int(subject[colon...].dropFirst()) { (subject, version) = (subject[..<colon], number) }
+        return JSONValue(members: ["name": .string(String(parts[0])), "subject": .string(String(subject)), "version": .literal(String(version))])
+    }
+
+    /// Reads the file.
+    func body(_ options: SchemaCommandOptions) throws -> JSONValue {
+        if file == "-", options.outside.schemaRegistry == nil { try options.cluster.choice().target().requirePasswordFromElsewhere() }
+        let bytes = Array(buffer: try InputStreamFile.contents(of: file))
+        guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else { throw FormatError("\(file) is not UTF-8") }
+        var language = try language()
+        // Avro schemas are often in .json files too.
+        if type == nil, case .success(let json) = Result(catching: { try JSONValue(parsing: bytes[...]) }),
+            ["record", "enum", "fixed"].contains(json["type"]?.string)
+        {
+            language = .avro
+        }
+        return JSONValue(members: [
+            "schemaType": .string(language.rawValue.uppercased()), "schema": .string(text), "references": .array(try references.map(Self.reference)),
+        ])
+    }
+
+    /// The live version that has this schema; nil if there is none.
+    func lookUp(_ body: JSONValue, in registry: RegistryClient) async throws -> Int? {
+        do {
+            return try await registry.send("POST", "\(path)?normalize=\(normalize)", body)["version"]?.integer
+        } catch let error as RegistryClient.Rejection where error.status == 404 {
+            return nil
+        }
+    }
+}
+
+struct RegisterSchema: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "register", abstract: "Register the schema in a file as the next version of a subject.",
+        discussion: """
+            Registering a version again changes nothing. The exit status is 3 if the schema is incompatible.
+
+            EXAMPLES
+              martlet schemas register orders-value order.avsc
+              martlet schemas register orders-value order.proto --reference money.proto=money:1
+            """)
+
+    @OptionGroup var options: SchemaCommandOptions
+
+    @OptionGroup var schema: SchemaFileOptions
+
+    private struct Line: Encodable {
+        var subject: String
+        var version: Int
+        var id: Int
+    }
+
+    func run() async throws {
+        let body = try schema.body(options)
+        try await options.withRegistry { registry in
+            let response: JSONValue
+            do {
+                response = try await registry.send("POST", "\(schema.path)/versions?normalize=\(schema.normalize)", body)
+            } catch let error as RegistryClient.Rejection where error.status == 409 {
+                Console.note("Error: \(error)")
+                throw CheckSchema.incompatible
+            }
+            // Older registries return only the id.
+            var number = response["version"]?.integer
+            if number == nil { number = try await schema.lookUp(body, in: registry) }
+            guard let number, let id = response["id"]?.integer else { throw FormatError("the registry did not return the id and the version") }
+            guard options.output == .table else { return try Console.json(Line(subject: schema.subject, version: number, id: id)) }
+            Console.line("\(schema.subject): version \(number), id \(id)")
+        }
+    }
+}
+
+struct CheckSchema: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check", abstract: "Check whether the schema in a file is compatible with a subject, without registering it.",
+        discussion: """
+            The check uses the subject's compatibility level. The exit status is 0 if the schema is compatible, 3 if it is not, and 1 if \
+            it is invalid or could not be checked.
+
+            EXAMPLES
+              martlet schemas check orders-value order.avsc
+              martlet schemas check orders-value order.avsc --against 1 --output json
+            """)
+
+    static let incompatible = ExitCode(3)
+
+    @OptionGroup var options: SchemaCommandOptions
+
+    @OptionGroup var schema: SchemaFileOptions
+
+    @Option(help: ArgumentHelp("Compare with only this version.", valueName: "number")) var against: Int?
+
+    private struct Verdict: Encodable {
+        var subject: String
+        var compatible: Bool
+        var compatibility: String?
+        var messages: [String]
+    }
+
+    func run() async throws {
+        let body = try schema.body(options)
+        let verdict = try await options.withRegistry { registry in
+            let isNew = try await registry.versions(of: schema.subject).isEmpty
+            if isNew { Console.note("\(schema.subject) has no version yet, so every valid schema is compatible") }
+            let version = against.map { "/\($0)" } ?? (isNew ? "/latest" : "")
+            let response = try await registry.send("POST", "/compatibility\(schema.path)/versions\(version)?verbose=true&normalize=\(schema.normalize)", body)
+            guard let isCompatible = response["is_compatible"]?.boolean else { throw FormatError("the registry did not return a verdict") }
+            return Verdict(
+                subject: schema.subject, compatible: isCompatible, compatibility: try await registry.compatibility(of: schema.subject),
+                messages: response["messages"]?.items?.compactMap(\.string) ?? [])
+        }
+        if options.output == .json {
+            try Console.json(verdict)
+        } else {
+            Console.line("\(verdict.compatible ? "compatible" : "incompatible") with \(schema.subject)\(verdict.compatibility.map { " (\($0))" } ?? "")")
+            for message in verdict.messages { Console.line("  \(message)") }
+        }
+        if !verdict.compatible { throw Self.incompatible }
+    }
+}

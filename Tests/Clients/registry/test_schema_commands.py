@@ -1,0 +1,168 @@
+"""`martlet schemas`, `produce` with a subject, and the console's schema pages."""
+
+import datetime
+import json
+import pathlib
+from collections.abc import Callable, Iterator
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroDeserializer
+from confluent_kafka.schema_registry.json_schema import JSONDeserializer
+from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer
+from confluent_kafka.serialization import MessageField, SerializationContext
+from google.type.date_pb2 import Date
+from playwright.sync_api import expect
+
+from harness.console import TOKEN, address, chromium, log_in, photograph
+from harness.node import Node
+from harness.schemas import REGISTRY, call, record, register, url
+from harness.waiting import DEADLINE
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    started = Node(tmp_path_factory.mktemp("schemas"), {**REGISTRY, "admin.token": TOKEN, "console.listener": "plaintext"})
+    started.start()
+    try:
+        yield started
+    finally:
+        started.stop()
+
+
+def with_field(kind: object) -> str:
+    return json.dumps({"type": "record", "name": "Order", "fields": [{"name": "total", "type": kind}]})
+
+
+@pytest.mark.parametrize("transport", ["kafka", "http"])
+def test_a_subject_is_registered_checked_compared_and_deleted(node: Node, tmp_path: pathlib.Path, transport: str) -> None:
+    subject, file = f"{transport}/orders ä", tmp_path / "order.avsc"
+
+    def schemas(command: str, *words: object, status: int = 0) -> str:
+        return node.martlet("schemas", command, subject, *map(str, words), *["--schema-registry", url(node)] * (transport == "http"), status=status)
+
+    for version, text in ((1, record("a", "b")), (2, record("new", "b")), (2, record("new", "b"))):
+        file.write_text(text)
+        assert f"compatible with {subject} (BACKWARD)" in schemas("check", file)
+        registered = json.loads(schemas("register", file, "-o", "json"))
+        assert registered["version"] == version
+    assert '"name": "new"' in schemas("show", "--id", registered["id"])
+    assert json.loads(schemas("show", 1, "-o", "json"))["schema"] == record("a", "b")
+    changes = [line for line in schemas("diff").splitlines()[2:] if line[0] in "+-"]
+    assert changes == ['-    {"name": "a", "type": "int", "default": 0},', '+    {"name": "new", "type": "int", "default": 0},']
+
+    file.write_text(with_field("nothing"))
+    assert "nothing is not defined" in schemas("check", file, status=1)
+    file.write_text(with_field("int"))
+    for command in ("check", "register"):
+        assert "Order.total: the field is added without a default" in schemas(command, file, status=3)
+    assert "NONE" in schemas("configure", "--compatibility", "none")
+    schemas("check", file)
+
+    schemas("delete", 1, "--permanent", status=1)
+    schemas("delete", 1)
+    assert [line["deleted"] for line in json.loads(schemas("list", "--deleted", "-o", "json"))] == [True, False]
+    assert subject in node.martlet("schemas", "list")
+    schemas("delete")
+    assert "versions 1, 2 deleted permanently" in schemas("delete", "--permanent")
+    schemas("list", "--deleted", status=1)
+
+
+def test_an_import_keeps_ids_can_be_repeated_and_reports_conflicts(new_node: Callable[..., Node]) -> None:
+    source, target = new_node(REGISTRY), new_node(REGISTRY)
+
+    def run(*words: str, status: int = 0) -> str:
+        return target.martlet("schemas", "import", "--from", url(source), *words, status=status)
+
+    def use(subject: str, version: int) -> None:
+        references = [{"name": "Money", "subject": "money", "version": version}]
+        call(source, "POST", f"/subjects/{subject}/versions", {"schema": with_field("Money"), "references": references, "metadata": {"properties": {"k": "v"}}})
+
+    for field in "abc":
+        register(source, "money", record(field, name="Money"))
+    register(source, ":.test:money", record("x"))
+    use("a-live", 3)
+    use("a-deleted", 2)
+    for path in ("a-deleted", "money/versions/2", "money/versions/1", "money/versions/1?permanent=true"):
+        call(source, "DELETE", f"/subjects/{path}")
+    for scope in ("", "/money", "/:.test:"):
+        call(source, "PUT", f"/config{scope}", {"compatibility": "FULL"})
+    call(source, "PUT", "/mode/a-live", {"mode": "READONLY"})
+
+    assert "5 imported, 0 unchanged, 2 soft-deleted" in run()
+    # An interrupted import leaves this behind.
+    call(target, "PUT", "/mode/money?force=true", {"mode": "IMPORT"})
+    register(source, "later", record("later"))
+    assert "1 imported, 5 unchanged, 0 soft-deleted" in run()
+    for path in ("/schemas?subjectPrefix=:*:&deleted=true", "/config", "/config/money", "/config/:.test:", "/mode/a-live", "/mode/money"):
+        assert call(target, "GET", path, status=None) == call(source, "GET", path, status=None)
+
+    taken = register(target, "own", record("own"))
+    assert register(source, "money", record("d", name="Money")) == taken
+    use("blocked", 4)
+    output = run(status=1)
+    assert f"money, version 4: Id {taken} belongs to another schema" in output and "its reference Money was not imported" in output
+    run("--context", "old")
+    assert call(target, "GET", "/subjects/:.old:money/versions/4")["id"] == taken
+
+
+def produced(node: Node, topic: str, lines: str, *words: str) -> bytes:
+    """The value of the topic's last record."""
+    node.martlet("produce", topic, "--partition", "0", "--value-subject", f"{topic}-value", *words, stdin=lines)
+    return bytes.fromhex(node.martlet("consume", topic, "--value-format", "hex").split()[-1])
+
+
+def test_confluents_deserializers_read_what_produce_encodes(node: Node) -> None:
+    client = SchemaRegistryClient({"url": url(node)})
+    at = "2026-11-22T11:00:00.250+01:00"
+    cases = [
+        ("avro", with_field({"type": "long", "logicalType": "timestamp-millis"}), '{"type":"array","items":"Order"}', [{"total": at}], [],
+         AvroDeserializer(client), [{"total": datetime.datetime.fromisoformat(at)}], '[{"total":true}]', "[0].total"),
+        ("protobuf", "message Unused {}", 'syntax="proto3"; package google.type; import "Order"; message A {} message Date { int32 year=1; }', {"year": 2026},
+         ["--value-message", "Date"], ProtobufDeserializer(Date, {}, client), Date(year=2026), '{"yaer":1}', "yaer"),
+        ("json", '{"type":"integer"}', '{"properties":{"n":{"$ref":"Order"}}}', {"n": 1}, [],
+         JSONDeserializer(None, schema_registry_client=client), {"n": 1}, '{"n":"1"}', "n"),
+    ]
+    for kind, inner, outer, value, words, deserializer, expected, invalid, field in cases:
+        node.martlet("schemas", "register", f"{kind}-inner", "-", "--type", kind, stdin=inner)
+        node.martlet("schemas", "register", f"{kind}-value", "-", "--type", kind, "--reference", f"Order={kind}-inner", stdin=outer)
+        assert deserializer(produced(node, kind, json.dumps(value), *words), SerializationContext(kind, MessageField.VALUE)) == expected
+        error = node.martlet("produce", kind, "--value-subject", f"{kind}-value", *words, stdin=f"{json.dumps(value)}\n{invalid}\n", status=1)
+        assert f"the value of record 2 does not match {kind}-value, version 1: field {field}:" in error
+
+
+def test_an_edited_export_is_encoded_again_unless_the_schema_has_a_rule(node: Node) -> None:
+    register(node, "edits-value", record("n"))
+    register(node, "edits-key", '"long"')
+    produced(node, "edits", '7|{"n":1}', "--key-subject", "edits-key", "-K", "|")
+    line = json.loads(node.martlet("consume", "edits", "-J"))
+    assert line["keyDecoded"] == 7
+    assert produced(node, "edits", json.dumps(line | {"valueDecoded": {"n": 2}}), "--input", "json")[5:] == b"\4"
+    rule = {"name": "hide", "kind": "TRANSFORM", "type": "ENCRYPT", "mode": "WRITEREAD"}
+    call(node, "POST", "/subjects/edits-value/versions", {"ruleSet": {"domainRules": [rule]}})
+    assert "has the rule hide" in node.martlet("produce", "edits", "--value-subject", "edits-value", "--value", "{}", status=1)
+
+
+def test_the_console_shows_versions_side_by_side_and_links_topics(node: Node) -> None:
+    node.martlet("topics", "create", "shop-orders")
+    for fields in (("id", "coupon", "total"), ("id", "total", "discount")):
+        register(node, "shop-orders-value", record(*fields, "tax"))
+    with chromium() as browser:
+        page = browser.new_page()
+        page.set_default_timeout(DEADLINE * 1000)
+        page.goto(address(node, "schemas"))
+        log_in(page, {"Admin token": TOKEN})
+        page.get_by_role("link", name="shop-orders", exact=True).click()
+        page.get_by_label("Sections of this page").get_by_role("link", name="Schemas").click()
+        page.get_by_role("link", name="shop-orders-value").click()
+        expect(page.locator("del")).to_contain_text("coupon")
+        expect(page.locator("ins")).to_contain_text("discount")
+        for width in (375, 1280):
+            page.set_viewport_size({"width": width, "height": 800})
+            assert page.evaluate("document.documentElement.scrollWidth") <= width
+            photograph(page, f"subject-{width}")
+        results = Axe().run(page)
+        assert results.violations_count == 0, results.generate_report()
+        page.get_by_label("Compare with").select_option("0")
+        expect(page.get_by_role("heading", name="Version")).to_have_count(1)

@@ -1,0 +1,92 @@
+import Foundation
+import RecordFormats
+import SwiftProtobuf
+import Testing
+
+/// Compares one case of `scripts/schema-oracles` after another, and counts the outcomes.
+private struct OracleComparison {
+    /// Rules of Confluent's release 8 that the providers of 7.0 lack.
+    private static let newerRules = ["FIELD_NUMERIC_LABEL_CHANGED", "FIELD_MOVED_TO_EXISTING_ONEOF"]
+
+    private(set) var counts: [String: Int] = [:]
+    private var (line, type) = (0, SchemaType.avro)
+
+    private mutating func count(_ outcome: String) { counts["\(type.rawValue) \(outcome)", default: 0] += 1 }
+
+    /// Nothing is compared if the references have no result.
+    private mutating func compare<Value: Equatable>(_ what: String, _ actual: Value, _ expected: Value?, _ detail: String = "") {
+        guard let expected else { return }
+        count(actual == expected ? what : "\(what) DIFFERS")
+        if actual != expected { Issue.record("line \(line), \(what): \([actual]) instead of \([expected]) \(detail)") }
+    }
+
+    mutating func run(_ test: JSONValue) throws {
+        let type = try #require(SchemaType(rawValue: test["type"]?.string ?? ""))
+        (line, self.type) = (line + 1, type)
+        let imports = (test["imports"]?.items ?? []).map { SchemaImport(name: $0["name"]?.string ?? "", text: $0["text"]?.string ?? "") }
+        func parse(_ text: String?) throws -> ParsedSchema { try ParsedSchema(type: type, text: text ?? "", imports: imports) }
+        let schema: ParsedSchema
+        do { schema = try parse(test["text"]?.string) } catch { return compare("rejected", false, test["valid"]?.boolean, "\(error)") }
+        compare("accepted", true, test["valid"]?.boolean)
+        compare("canonical text", schema.canonicalText, test["canonical"]?.string)
+        compare("normalized text", try schema.normalizedText(), test["normalized"]?.string)
+        if let descriptor = test["descriptor"]?.string {
+            let other = try parse(descriptor)
+            compare("text of a descriptor", other.canonicalText, test["fromDescriptor"]?.string)
+            for source in [schema, other] {
+                try compare("descriptor", Self.described(source.text(format: "serialized")), Self.described(descriptor))
+            }
+        }
+        if let old = try (test["old"]?.string).map(parse) {
+            try compareVerdict(schema.incompatibilities(with: old, .backward), test["backward"]?.boolean)
+            try compareVerdict(schema.incompatibilities(with: old, .forward), test["forward"]?.boolean)
+        }
+        for document in test["documents"]?.members ?? [] {
+            let problem = failure { try schema.validate(after: ArraySlice(document.name.utf8)) }
+            compare("document", problem == nil, document.value.boolean, "\(document.name) \(problem?.description ?? "")")
+        }
+        guard let hex = test["record"]?.string.map({ Array($0) }) else { return }
+        let record = stride(from: 0, to: hex.count, by: 2).compactMap { UInt8(String(hex[$0...$0 + 1]), radix: 16) }
+        try schema.validate(after: record[...])
+        let reader = try RecordSchema(type: type.rawValue, texts: imports.map(\.text) + [schema.canonicalText])
+        for json in [try decode(record, reader), test["json"]?.string].compactMap(\.self) {
+            let encoded = try schema.encode(json: ArraySlice(json.utf8))
+            if type == .avro, encoded != record {
+                // The value of a union may fit several branches.
+                try compare("record in another branch", Self.hash(decode(encoded, reader)), Self.hash(json), json)
+            } else {
+                compare("record", encoded, record, json)
+            }
+        }
+    }
+
+    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?) {
+        if expected == nil { return count("\(found.isEmpty ? "compatible" : "incompatible") without a reference verdict") }
+        if expected == true, !found.isEmpty, found.allSatisfy({ Self.newerRules.contains($0.code) }) { return count(found[0].code) }
+        compare(found.isEmpty ? "compatible" : "incompatible", found.isEmpty, expected, "\(found)")
+    }
+
+    private static func hash(_ json: String) throws -> String { try JSONValue(parsing: ArraySlice(json.utf8)).contentHash }
+
+    private static func described(_ base64: String) throws -> String {
+        var file = try Google_Protobuf_FileDescriptorProto(serializedBytes: [UInt8](#require(Data(base64Encoded: base64))))
+        if file.syntax == "proto2" { file.clearSyntax() }
+        return file.textFormatString()
+    }
+}
+
+@Suite struct OracleTests {
+    @Test func textsVerdictsDescriptorsAndRecordsMatchTheReferenceLibraries() throws {
+        let recorded = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "oracle-cases.jsonl")
+        let given = ProcessInfo.processInfo.environment["MARTLET_SCHEMA_CASES"].map { URL(filePath: $0) }
+        var comparison = OracleComparison()
+        for (index, line) in try [UInt8](Data(contentsOf: given ?? recorded)).split(separator: 0x0A).enumerated() {
+            do { try comparison.run(JSONValue(parsing: line)) } catch { Issue.record("line \(index + 1): \(error)") }
+        }
+        guard given == nil else { return print(comparison.counts.map { "\($0): \($1)" }.sorted().joined(separator: "\n")) }
+        let needed = ["AVRO compatible", "PROTOBUF compatible", "JSON compatible without a reference verdict", "PROTOBUF descriptor"]
+        for outcome in needed + SchemaType.allCases.map({ "\($0.rawValue) incompatible" }) {
+            #expect(comparison.counts[outcome, default: 0] >= 10, "\(outcome)")
+        }
+    }
+}
