@@ -8,7 +8,7 @@ import NIOSSL
 import NetworkErrors
 package import TransportSecurity
 
-/// One GET request on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
+/// One request, by default a GET, on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
 package struct HTTPGet: Sendable {
     package struct Response: Sendable {
         package var status: Int
@@ -46,7 +46,9 @@ package struct HTTPGet: Sendable {
     private let port: Int
     private let tls: TLSDialler?
     private let timeout: Duration
+    package var method = HTTPMethod.GET
     package var headers = HTTPHeaders()
+    package var body: ByteBuffer?
     package var connectTimeout = TimeAmount.seconds(10)
     /// The largest body that is accepted.
     package var bytesMax = 64 << 20
@@ -114,7 +116,9 @@ package struct HTTPGet: Sendable {
         // Like a browser, omit the usual ports: some servers recognise their name only without them.
         headers.replaceOrAdd(name: "Host", value: port == 80 || port == 443 ? name : "\(name):\(port)")
         headers.replaceOrAdd(name: "Connection", value: "close")
-        return try HTTPClient.Request(url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", headers: headers)
+        return try HTTPClient.Request(
+            url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", method: method, headers: headers,
+            body: body.map { .byteBuffer($0) })
     }
 
     // MARK: - Failures

@@ -96,6 +96,7 @@ extension ConsolePages {
         var paging: Paging?
         var settings: [SettingRow]?
         var groups: GroupsPage?
+        var schemas: SchemaPages.ListPage?
         /// The newest records, for a user who is tailing the topic.
         var records: RecordSearch.Page?
     }
@@ -110,7 +111,7 @@ extension ConsolePages {
             return try await client.send(request, to: .any).topics.first?.topicAuthorizedOperations
         }
         var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
-        switch try query.choice("tab", of: "records", "partitions", "groups", "settings") {
+        switch try query.choice("tab", of: "records", "partitions", "groups", "schemas", "settings") {
         case "partitions":
             let shown = try await partitions(of: topic, contents)
             (page.partitions, page.paging) = (shown.rows, shown.paging)
@@ -118,6 +119,7 @@ extension ConsolePages {
             let readers = try await groups(reading: topic.name)
             page.groups = readers
             page.notes += readers.notes.filter { !contents.problems.contains($0) }
+        case "schemas": page.schemas = try await SchemaPages(self).list(of: topic.name)
         case "settings":
             page.settings = await part("settings are not shown", &page.notes) {
                 try await client.topicConfigs(topic.name).map(SettingRow.init(ofTopic:))

@@ -25,6 +25,8 @@ struct ConsolePages: Sendable {
         case "delete-records-preview": try await RecordDeletionChange.preview(query, client)
         case "delete-offsets-preview": try await OffsetDeletionChange.preview(query, client)
         case "transactions": try await transactions()
+        case "schemas": try await SchemaPages(self).list()
+        case "subject": try await SchemaPages(self).subject()
         case "access": try await AccessLists(pages: self).page()
         default: throw ConsoleProblem(.notFound, "the console has no page \(name)")
         }

@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 import KafkaProtocol
 import NodeConfig
@@ -25,6 +26,8 @@ struct ConsoleProblem: Error {
         switch error {
         case let problem as ConsoleProblem: self = problem
         case let error as KafkaClientError: self.init(Self.status(of: error), "\(error)\(Self.advice(for: error))")
+        case let error as RegistryClient.Rejection:
+            self.init(Status(rawValue: error.status) ?? (error.status < 500 ? .badRequest : .unavailable), "\(error)")
         case let error as ConfigurationError: self.init(.badRequest, "\(error)")
         case DecodingError.keyNotFound(let key, _): self.init(.badRequest, "the request lacks \(key.stringValue)")
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context),

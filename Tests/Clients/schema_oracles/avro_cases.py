@@ -12,7 +12,8 @@ import avro.errors
 import avro.io
 import avro.schema
 
-DEFAULTS = {"null": [None], "boolean": [True], "int": [-7], "long": [2**60], "float": [1, 0.5], "double": [3, 1e21, 1.25e-5], "bytes": ["ÿ"], "string": ['é\n"']}
+DEFAULTS = {"null": [None], "boolean": [True], "int": [-7], "long": [2**60], "float": [1, 0.5], "double": [3, 1e21, 1.25e-5],
+            "bytes": ["ÿ"], "string": ['é\n"']}
 LOGICAL = [{"type": "int", "logicalType": "date"}, {"logicalType": "timestamp-micros", "type": "long"}, {"type": "string", "logicalType": "uuid"},
            {"scale": 2, "precision": 9, "type": "bytes", "logicalType": "decimal"}, {"type": "long", "logicalType": "own"}]
 MONEY = {"type": "record", "name": "lib.Money", "fields": [{"name": "cents", "type": "long"}]}

@@ -59,7 +59,8 @@ class Generator:
             value = names[-1:] if keyword == "dependentRequired" else {"required": [choose(NAMES)]}
             node["dependencies" if self.is_draft_7 else keyword] = {names[0]: value}
         elif keyword == "prefixItems":
-            node |= dict(zip(["items", "additionalItems"] if self.is_draft_7 else [keyword, "items"], [[self.inner(depth) for _ in names], self.inner(depth)], strict=True))
+            first, rest = ("items", "additionalItems") if self.is_draft_7 else (keyword, "items")
+            node |= {first: [self.inner(depth) for _ in names], rest: self.inner(depth)}
         elif keyword.startswith(("additional", "unevaluated")):
             node[keyword] = choose([False, self.inner(depth)])
         elif keyword in ("items", "contains"):

@@ -5,6 +5,7 @@ import copy
 import dataclasses
 import pathlib
 import random
+import re
 import tempfile
 from typing import Any
 
@@ -156,8 +157,15 @@ def document(kind: Any, chance: random.Random) -> Any:
     return result
 
 
+def oneofs(text: str) -> set[tuple[str, str]]:
+    """The number of each field in a oneof, with the oneof's name."""
+    return {(number, name) for name, body in re.findall(r"oneof (\w+) {(.*?);}", text) for number in re.findall(r"my_f\d+=(\d+)", body)}
+
+
 def complete(test: dict[str, Any], _: random.Random) -> list[str]:
     """Removes the results that the providers of release 7.0 are too old for, and returns notes on them."""
+    moved = {number for number, _ in oneofs(test["old"]) ^ oneofs(test["text"])}
+    test["moved"] = [name for name, number in re.findall(r"(my_f\d+)=(\d+)", test["text"]) if number in moved]
     notes = ["7.0 has no editions, so only protoc is compared"] * test["text"].startswith("edition")
     if notes or "(lib.rule)" in test["text"]:
         test.pop("fromDescriptor", None)

@@ -5,9 +5,6 @@ import Testing
 
 /// Compares one case of `scripts/schema-oracles` after another, and counts the outcomes.
 private struct OracleComparison {
-    /// Rules of Confluent's release 8 that the providers of 7.0 lack.
-    private static let newerRules = ["FIELD_NUMERIC_LABEL_CHANGED", "FIELD_MOVED_TO_EXISTING_ONEOF"]
-
     private(set) var counts: [String: Int] = [:]
     private var (line, type) = (0, SchemaType.avro)
 
@@ -38,8 +35,9 @@ private struct OracleComparison {
             }
         }
         if let old = try (test["old"]?.string).map(parse) {
-            try compareVerdict(schema.incompatibilities(with: old, .backward), test["backward"]?.boolean)
-            try compareVerdict(schema.incompatibilities(with: old, .forward), test["forward"]?.boolean)
+            let moved = test["moved"]?.items?.compactMap(\.string) ?? []
+            try compareVerdict(schema.incompatibilities(with: old, .backward), test["backward"]?.boolean, moved: moved)
+            try compareVerdict(schema.incompatibilities(with: old, .forward), test["forward"]?.boolean, moved: moved)
         }
         for document in test["documents"]?.members ?? [] {
             let problem = failure { try schema.validate(after: ArraySlice(document.name.utf8)) }
@@ -60,9 +58,11 @@ private struct OracleComparison {
         }
     }
 
-    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?) {
+    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?, moved: [String]) {
         if expected == nil { return count("\(found.isEmpty ? "compatible" : "incompatible") without a reference verdict") }
-        if expected == true, !found.isEmpty, found.allSatisfy({ Self.newerRules.contains($0.code) }) { return count(found[0].code) }
+        if expected == true, !found.isEmpty, found.allSatisfy({ moved.contains(where: $0.path.hasSuffix) && $0.code.hasPrefix("FIELD_") }) {
+            return count("incompatible, where 7.0 overlooks the new type of a field that changes its oneof")
+        }
         compare(found.isEmpty ? "compatible" : "incompatible", found.isEmpty, expected, "\(found)")
     }
 

@@ -99,6 +99,7 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         (.protobuf, message("int32 a=1; int32 b=1;"), "a and b both have the number 1"),
         (.protobuf, message("google.type.Money m=1;"), "needs import \"google/type/money.proto\""),
         (.protobuf, message("Other o=1;") + "import 'o.proto';", "o.proto has no reference"),
+        (.protobuf, message("option map_entry=true; double key=1; bool value=2;"), "the keys of a map"),
         (.protobuf, message("reserved 1; int32 a=1;"), "is reserved"), (.json, "{'items':{'type':'text'}}", "#/items/type"),
         (.json, "{'$ref':'other.json'}", "nor in its references"), (.json, "{'pattern':'('}", "regular expression"),
     ]
@@ -162,6 +163,13 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         let (old, new) = try (parsed(.json, old), parsed(.json, new))
         #expect(try new.incompatibilities(with: old, .backward).first?.remedy.contains("LENIENT") == true)
         #expect(try new.incompatibilities(with: old, .backward, lenient: true) == [])
+    }
+
+    @Test func aOneOfWithAHundredEventsIsComparedWithinTheBudget() throws {
+        let versions = try [100, 101].map {
+            try parsed(.json, "{'oneOf':[\((0..<$0).map { Self.event("e\($0)") }.joined(separator: ","))]}")
+        }
+        #expect(try versions[1].incompatibilities(with: versions[0], .backward) == [])
     }
 
     private static let payloads: [(SchemaType, String, [UInt8], String)] = [

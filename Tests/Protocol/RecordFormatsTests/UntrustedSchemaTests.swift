@@ -49,7 +49,12 @@ import Testing
             #expect(failure { try useDeepSchemas() } == nil)
             done.signal()
         }
-        thread.stackSize = 2 << 20
+        #if DEBUG
+            // Unoptimised code has much larger frames.
+            thread.stackSize = 4 << 20
+        #else
+            thread.stackSize = 2 << 20
+        #endif
         thread.start()
         done.wait()
     }

@@ -15,6 +15,8 @@ const pages = {
   group: { section: "Groups", load: () => import("./group.js") },
   "offset-history": { section: "Groups", load: () => import("./offset-history.js") },
   transactions: { section: "Transactions", load: () => import("./transactions.js") },
+  schemas: { section: "Schemas", load: () => import("./schemas.js") },
+  subject: { section: "Schemas", load: () => import("./subject.js") },
   access: { section: "Access", load: () => import("./access.js") },
 };
 
@@ -27,7 +29,7 @@ let watching = new AbortController();
 let isPaused = false;
 
 function bar() {
-  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", "Access"] : [];
+  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", "Schemas", "Access"] : [];
   const state = isPaused ? badge("warn", "Paused") : shown.problem ? badge("bad", "Not live") : badge("good", "Live");
   return [
     button("Skip to content", () => part("page").focus(), { class: "skip" }),

@@ -7,6 +7,7 @@ import { count, counted, size } from "./format.js";
 import { groupsTable, note as noteGroups } from "./groups.js";
 import { record } from "./history.js";
 import { recordsTab } from "./records.js";
+import { subjectsTable } from "./schemas.js";
 import { settingsTable } from "./settings.js";
 import { health, optionalNumber, pairs, rate } from "./topics.js";
 import { ask, badge, button, changes, field, figures, heading, list, named, notice, replicas, select, tabs } from "./widgets.js";
@@ -73,6 +74,7 @@ function openTab(page, query, welcome) {
   const { topic, may, partitions, paging, groups, settings } = page;
   if (partitions && paging) return partitionsTable(topic.name, partitions, paging);
   if (groups) return groupsTable(groups, "No group consumes this topic or has committed offsets for it.");
+  if (page.schemas) return subjectsTable(page.schemas, `No subject is named after this topic, such as ${topic.name}-value.`);
   if (query.tab !== "settings") return recordsTab(page, query, welcome);
   return settingsTable(settings ?? [], query, may.includes("AlterConfigs") ? (setting) => configure(topic.name, setting) : undefined);
 }
@@ -96,7 +98,7 @@ export function view(page, query, welcome) {
         may.includes("Delete") && button("Delete records", () => deleteRecords(topic), { class: "danger" }),
         may.includes("Delete") && button("Delete topic", () => remove(topic.name), { class: "danger" }))),
     figures({ Records: count(topic.records), "Records/s": rate(topic.name), "Size of a replica": size(topic.bytes), Partitions: count(topic.partitions) }),
-    tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", settings: "Settings" }),
+    tabs({ records: "Records", partitions: "Partitions", groups: "Consumer groups", schemas: "Schemas", settings: "Settings" }),
     h("div.card", { key: query.tab ?? "records" }, openTab(page, query, welcome)),
   ];
 }

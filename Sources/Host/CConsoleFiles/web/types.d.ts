@@ -66,7 +66,12 @@ interface TopicsPage { topics: TopicRow[]; paging: Paging }
 interface TopicPartition extends Replicas { partition: number; start?: number; end?: number; bytes?: number; rate?: Rate }
 interface TopicPage {
   topic: TopicRow; may: string[]; partitions?: TopicPartition[]; paging?: Paging; settings?: Setting[]; groups?: GroupsPage; records?: RecordsPage;
+  schemas?: SchemasPage;
 }
+interface SubjectRow { name: string; versions: number[]; compatibility?: string; topic?: string; type?: string; id?: number }
+interface SchemasPage { isServed: boolean; subjects: SubjectRow[]; paging: Paging }
+interface SchemaVersion { number: number; id: number; references: { name: string; subject: string; version: number }[] }
+interface SubjectPage { subject: SubjectRow; shown: SchemaVersion; other?: SchemaVersion; lines: { old?: string; new?: string }[] }
 interface Bytes {
   size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string; hash?: string }; problem?: string;
 }

@@ -61,9 +61,6 @@ package struct JSONRecords {
             let text: String? = try read(name, "a string in UTF-8, or null")
             let binary = try base64(name + "Base64")
             if text != nil, binary != nil { throw Problem(text: "\(name) and \(name)Base64 exclude each other") }
-            if text == nil, binary == nil, has(name + "Decoded") {
-                throw Problem(text: "\(name)Decoded cannot be encoded again: keep \(name) or \(name)Base64")
-            }
             return binary ?? text.map { ByteBuffer(string: $0) }
         }
     }
@@ -126,6 +123,7 @@ package struct JSONRecords {
 
     private let common: ProducerRecord
     private let keepsPartitions: Bool
+    private let encodedParts: [String]
     private let decoder = JSONDecoder()
     private var lineCount = 0
     /// The lines so far of an indented object, and the number of the first.
@@ -133,7 +131,9 @@ package struct JSONRecords {
     private var warnings: Set<String> = []
 
     /// - Parameter common: its topic, partition and timestamp replace those of each line if they are set, and its headers are added.
-    package init(_ common: ProducerRecord, keepsPartitions: Bool) {
+    /// - Parameter encodedParts: `key` or `value` if the caller encodes it with a schema. It then gets the decoded form, if a line has one.
+    package init(_ common: ProducerRecord, keepsPartitions: Bool, encodedParts: [String] = []) {
+        self.encodedParts = encodedParts
         self.common = common
         self.keepsPartitions = keepsPartitions
     }
@@ -175,17 +175,25 @@ package struct JSONRecords {
         return line.readableBytesView.elementsEqual("}".utf8) ? indented.take()?.text : nil
     }
 
-    /// Only the stored bytes are sent, so an edit of the decoded form would be lost.
-    private mutating func requireUnedited(_ parts: [String], in line: ByteBuffer) throws {
+    /// Without a subject only the stored bytes are sent, so an edit of the decoded form would be lost.
+    private mutating func applyDecoded(_ parts: [String], of line: ByteBuffer, to record: inout ProducerRecord) throws {
         let object = try JSONValue(parsing: ArraySlice(line.readableBytesView))
         for part in parts {
+            if encodedParts.contains(part) {
+                let json = object[part + "Decoded"].map { ByteBuffer(string: $0.compactText) }
+                if part == "key" { record.key = json } else { record.value = json }
+                continue
+            }
+            guard (part == "key" ? record.key : record.value) != nil else {
+                throw Problem(text: "\(part)Decoded cannot be encoded again without --\(part)-subject: keep \(part) or \(part)Base64")
+            }
             guard let hash = object[part + "DecodedHash"]?.string else {
                 warnings.insert("\(part)Decoded was ignored, with any changes to it: \(part) or \(part)Base64 was sent")
                 continue
             }
             guard object[part + "Decoded"]?.contentHash != hash else { continue }
             throw Problem(
-                text: "\(part)Decoded was changed, but martlet cannot encode it: use a producer with a serializer, "
+                text: "\(part)Decoded was changed: pass --\(part)-subject to encode it, "
                     + "or remove \(part)Decoded to send the original \(part). Tools such as jq 1.6 change it by rounding large integers")
         }
     }
@@ -193,11 +201,11 @@ package struct JSONRecords {
     private mutating func record(_ line: ByteBuffer) throws -> ProducerRecord {
         let data = line.withUnsafeReadableBytes { Data($0) }
         let parsed = try decoder.decode(Line.self, from: data)
-        if !parsed.decodedParts.isEmpty { try requireUnedited(parsed.decodedParts, in: line) }
+        var record = parsed.record
+        if !parsed.decodedParts.isEmpty { try applyDecoded(parsed.decodedParts, of: line, to: &record) }
         if data.range(of: Self.replacementEscape) != nil {
             warnings.insert("the input has \\ufffd, which rpk prints in place of binary data; `martlet consume --output json` is exact")
         }
-        var record = parsed.record
         if !common.topic.isEmpty { record.topic = common.topic }
         if record.topic.isEmpty { throw Problem(text: "the record has no topic, and the command names none") }
         record.partition = common.partition ?? (keepsPartitions ? record.partition : nil)

@@ -23,7 +23,8 @@ package struct RegistryClient: Sendable {
         self.patience = patience
         exchange = { method, target, body in
             if let reply = try await BuiltInRegistry(client).request(method, target, body: body) { return reply }
-            throw FormatError("the cluster serves no schema registry: set schema-registry.listen on its nodes, or pass --schema-registry URL")
+            throw FormatError(
+                "the cluster serves no schema registry: set schema-registry.listen on its nodes, or pass --schema-registry URL")
         }
     }
 
@@ -62,10 +63,12 @@ package struct RegistryClient: Sendable {
         if case .success(let json) = Result(catching: { try JSONValue(parsing: reply.body[...]) }) {
             if reply.status == 200 { return json }
             if let code = json["error_code"]?.integer {
-                throw Rejection(status: reply.status, description: "\(json["message"]?.string ?? "\(method) \(target) failed") (error \(code))")
+                throw Rejection(
+                    status: reply.status, description: "\(json["message"]?.string ?? "\(method) \(target) failed") (error \(code))")
             }
         }
-        let advice = [401, 403].contains(reply.status) ? "check the user and the password" : "check that the URL is that of a schema registry"
+        let advice =
+            [401, 403].contains(reply.status) ? "check the user and the password" : "check that the URL is that of a schema registry"
         throw FormatError("unexpected response with status \(reply.status) to \(method) \(target): \(advice)")
     }
 
@@ -128,20 +131,25 @@ package struct RegisteredVersion: Sendable {
     package var references: [Reference] {
         (json["references"]?.items ?? []).map { item in
             let target = RecordSchema.subject(item["subject"]?.string ?? "", referencedFrom: subject)
-            return Reference(name: item["name"]?.string ?? "", subject: String(target.trimmingPrefix(":.:")), version: item["version"]?.integer ?? -1)
+            return Reference(
+                name: item["name"]?.string ?? "", subject: String(target.trimmingPrefix(":.:")), version: item["version"]?.integer ?? -1)
         }
     }
 
     /// The lines of the schema, laid out for people.
     package var schemaLines: [String] {
-        guard case .success(let value) = Result(catching: { try JSONValue(parsing: ArraySlice(text.utf8)) }) else { return Self.lines(text) }
+        guard case .success(let value) = Result(catching: { try JSONValue(parsing: ArraySlice(text.utf8)) }) else {
+            return Self.lines(text)
+        }
         return Self.lines(value.indentedText)
     }
 
     /// The schema, and everything else in which two versions can differ.
     package var allLines: [String] {
         var lines = references.map { "reference \($0.name) = \($0.subject), version \($0.version)" }
-        for name in ["metadata", "ruleSet"] { if let value = json[name], !value.isNull { lines += Self.lines("\(name) \(value.indentedText)") } }
+        for name in ["metadata", "ruleSet"] {
+            if let value = json[name], !value.isNull { lines += Self.lines("\(name) \(value.indentedText)") }
+        }
         return schemaLines + (lines.isEmpty ? [] : [""] + lines)
     }
 

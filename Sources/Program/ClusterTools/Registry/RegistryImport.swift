@@ -54,7 +54,9 @@ package final class RegistryImport {
         let subjects = try await source.subjects(withDeleted: true)
         report.subjects = subjects.count
         for (index, subject) in subjects.enumerated() {
-            for number in try await source.versions(of: subject, withDeleted: true) { _ = try await copy(Key(subject: subject, number: number)) }
+            for number in try await source.versions(of: subject, withDeleted: true) {
+                _ = try await copy(Key(subject: subject, number: number))
+            }
             progress(index + 1, subjects.count)
         }
         // A version can be deleted only after those that reference it.
@@ -62,11 +64,15 @@ package final class RegistryImport {
             let subject = renamed(key.subject)
             guard try await target.versions(of: subject).contains(key.number) else { continue }
             try await unlock(subject)
-            if try await attempt("DELETE", "\(RegistryClient.path("subjects", subject))/versions/\(key.number)", about: key) { report.deleted += 1 }
+            if try await attempt("DELETE", "\(RegistryClient.path("subjects", subject))/versions/\(key.number)", about: key) {
+                report.deleted += 1
+            }
         }
         // A subject of which no version could be copied may be somebody else's.
         let own = Set(copied.map(\.subject))
-        for scope in Set(own.map(RecordSchema.context) + (report.problems.isEmpty ? [""] : [])).sorted() { try await copyConfig(of: scope, isSubject: false) }
+        for scope in Set(own.map(RecordSchema.context) + (report.problems.isEmpty ? [""] : [])).sorted() {
+            try await copyConfig(of: scope, isSubject: false)
+        }
         for subject in subjects where own.contains(subject) {
             try await copyConfig(of: subject, isSubject: true)
             try await copyMode(of: subject)
@@ -133,7 +139,9 @@ package final class RegistryImport {
         let existing = try await target.find("\(path)/\(version.number)?deleted=true")
         if existing.map({ body($0, $0["references"]?.items ?? []) }) != wanted {
             try await unlock(subject)
-            guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else { return false }
+            guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else {
+                return false
+            }
         }
         if existing == nil { report.imported += 1 } else { report.unchanged += 1 }
         return true

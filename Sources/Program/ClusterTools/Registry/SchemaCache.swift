@@ -2,10 +2,8 @@ import Foundation
 import HTTPFetch
 package import KafkaClient
 import NIOCore
-import NIOHTTP1
 package import NodeConfig
 package import RecordFormats
-import TransportSecurity
 
 /// A client of a schema registry with Confluent's REST API. It only reads schemas, and caches them.
 package actor SchemaCache: SchemaSource {
@@ -145,19 +143,10 @@ package actor SchemaCache: SchemaSource {
         }
     }
 
-    /// The files are read for each request, so that they may be replaced.
     private func request(_ path: String, to options: RegistryOptions, timeout: Duration) throws -> HTTPGet {
-        let tls = options.isSecure ? try TLSDialler(authorities: options.authorities) : nil
-        var request = HTTPGet(
-            options.basePath + path, host: options.server.host, port: Int(options.server.port), tls: tls,
-            timeout: max(timeout, .milliseconds(1)))
+        var request = try options.request(path, timeout: timeout)
         // The schema is a JSON string, and escapes make it longer.
         request.bytesMax = 2 * RecordSchema.textBytesMax
-        request.headers.add(name: "Accept", value: "application/vnd.schemaregistry.v1+json, application/json")
-        if let login = options.login {
-            let credentials = Data("\(login.user):\(try PasswordText.read(login.passwordFile))".utf8)
-            request.headers.add(name: "Authorization", value: "Basic \(credentials.base64EncodedString())")
-        }
         return request
     }
 

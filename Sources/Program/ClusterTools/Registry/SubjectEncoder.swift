@@ -15,14 +15,22 @@ package struct SubjectEncoder {
     package init(_ subject: String, version number: Int?, message: String?, isKey: Bool, _ registry: RegistryClient) async throws {
         let version = try await registry.version(number, of: subject)
         guard let type = SchemaType(rawValue: version.type) else { throw FormatError("the schema type \(version.type) is not supported") }
-        guard message == nil || type == .protobuf else { throw FormatError("\(subject) is \(version.type), and only Protobuf has messages") }
+        guard message == nil || type == .protobuf else {
+            throw FormatError("\(subject) is \(version.type), and only Protobuf has messages")
+        }
         // A rule may encrypt a field, which must not be written in the clear.
         for kind in ["domainRules", "encodingRules"] {
-            guard let rule = version.json["ruleSet"]?[kind]?.items?.first(where: { $0["disabled"]?.boolean != true && $0["mode"]?.string != "READ" })
+            guard
+                let rule = version.json["ruleSet"]?[kind]?.items?.first(where: {
+                    $0["disabled"]?.boolean != true && $0["mode"]?.string != "READ"
+                })
             else { continue }
-            throw FormatError("\(subject) has the rule \(rule["name"]?.string ?? ""), which martlet cannot run: use a producer with a serializer")
+            throw FormatError(
+                "\(subject) has the rule \(rule["name"]?.string ?? ""), which martlet cannot run: use a producer with a serializer")
         }
-        let imports = try await RecordSchema.imports(of: version.json, in: version.json["subject"]?.string ?? subject) { try await registry.send("GET", $0) }
+        let imports = try await RecordSchema.imports(of: version.json, in: version.json["subject"]?.string ?? subject) {
+            try await registry.send("GET", $0)
+        }
         schema = try ParsedSchema(type: type, text: version.text, imports: imports, strict: false)
         (self.version, self.message, self.isKey) = (version, message, isKey)
     }
@@ -36,7 +44,9 @@ package struct SubjectEncoder {
         do {
             encoded.writeBytes(try schema.encode(json: Array(buffer: json)[...], message: message))
         } catch {
-            throw FormatError("the \(isKey ? "key" : "value") of record \(position) does not match \(version.subject), version \(version.number): \(error)")
+            throw FormatError(
+                "the \(isKey ? "key" : "value") of record \(position) does not match \(version.subject), version \(version.number): \(error)"
+            )
         }
         if isKey { record.key = encoded } else { record.value = encoded }
         // Deserializers would prefer the id in a header that came with the input.

@@ -123,7 +123,9 @@ final class JSONCompatibility {
     private func compareChoice(_ branches: [Int], isOneOf: Bool, _ written: JSONValueSet) throws -> Findings {
         guard !branches.isEmpty else { return [] }
         var closest: Findings?
-        for branch in branches {
+        // Most alternatives are unchanged, and comparing each with all others would use up the budget.
+        let unchanged = try branches.first { branch in try written.key.chosen.values.sorted().contains { try isSame(branch, $0) } }
+        for branch in unchanged.map({ [$0] }) ?? branches {
             let isUnrelated = try readerSet(of: [branch]).types.isDisjoint(with: written.types)
             if isUnrelated { continue }
             let findings = try compare(branch, written)

@@ -75,6 +75,10 @@ final class ProtoCompatibility {
                 compareTypes(one.value, two.value, of: "the values", at: path)
                 continue
             }
+            if field.label == "required", other.oneof != nil {
+                let problem = "\(direction.reader) requires the field, but it is in a oneof of \(direction.writer)"
+                report("REQUIRED_FIELD_ADDED", path, problem, direction.choose("make it optional", "keep it required"))
+            }
             compareTypes(field, other, of: "field \(field.number)", at: path)
             if field.label != other.label, [field, other].allSatisfy({ !$0.label.isEmpty && $0.kind.encoding != .delimited }) {
                 let problem = "the label of a numeric field changes \(direction.change(reader: field.label, writer: other.label))"

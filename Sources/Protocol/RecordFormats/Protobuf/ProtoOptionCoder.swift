@@ -82,7 +82,10 @@ struct ProtoOptionCoder {
     private func members(_ parts: [ProtoFields.Occurrence], of type: ProtoSchema.Message, depth: Int) throws -> [ProtoOption] {
         try FormatLimits.check(depth: depth)
         var members: [ProtoOption] = []
-        for (number, occurrences) in try ProtoFields(parts, charge: { try budget.charge() }).byNumber.sorted(by: { $0.key < $1.key }) {
+        let found = try ProtoFields(parts, charge: { try budget.charge() }).byNumber
+        // In the order of their declarations, and then the extensions.
+        func rank(_ number: Int) -> Int { type.byNumber[number] ?? type.fields.count + number }
+        for (number, occurrences) in found.sorted(by: { rank($0.key) < rank($1.key) }) {
             guard let field = type[number] ?? schema.extensions[type.name]?[number] else { continue }
             let name = type.byNumber[number] != nil ? field.name : depth == 1 ? "(\(field.name))" : "[\(field.name)]"
             try budget.charge(name)

@@ -73,6 +73,10 @@ struct ProtoRules {
 
     private func checkFields(of type: ProtoFile.Message, named name: String) throws {
         for field in type.fields { try check(field, in: name, isInOneof: false) }
+        if type.isMapEntry {
+            try require(type.fields.map(\.number).sorted() == [1, 2], name, "the entry of a map must have the fields 1 and 2")
+            for key in type.fields where key.number == 1 { try checkMapKey(key.type, at: name) }
+        }
         for oneof in type.oneofs {
             try require(!oneof.fields.isEmpty, name, "the oneof \(oneof.name) has no fields")
             for field in oneof.fields { try check(field, in: name, isInOneof: true) }
@@ -97,8 +101,7 @@ struct ProtoRules {
         try require(field.group == nil || file.isProto2, place, "only proto2 has groups")
         if let key = field.mapKey {
             try require(!isInOneof, place, "a oneof cannot contain a map")
-            let isKey = ProtoSchema.scalars[key] != nil && !["float", "double", "bytes"].contains(key)
-            try require(isKey, place, "the keys of a map must be integers, booleans or strings")
+            try checkMapKey(key, at: place)
         }
         if field.options.word("packed") == "true" {
             try require(field.label == "repeated" && kind.encoding != .delimited, place, "only repeated numbers can be packed")
@@ -108,6 +111,11 @@ struct ProtoRules {
             let fits = field.label != "repeated" && field.mapKey == nil && ProtoOptionCoder.constant(value, as: kind) != nil
             try require(fits, place, "the default does not match the field's type")
         }
+    }
+
+    private func checkMapKey(_ type: String, at place: String) throws {
+        let isKey = ProtoSchema.scalars[type] != nil && !["float", "double", "bytes"].contains(type)
+        try require(isKey, place, "the keys of a map must be integers, booleans or strings")
     }
 
     private func check(_ type: ProtoFile.Enum, named name: String) throws {

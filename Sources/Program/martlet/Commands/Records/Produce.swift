@@ -25,6 +25,7 @@ struct Produce: AsyncParsableCommand {
               martlet produce orders --partition 2 --compression zstd < lines.txt
               martlet produce images --key logo --file logo.png
               martlet produce customers --key c42 --tombstone
+              martlet produce orders --value-subject orders-value < orders.jsonl
               martlet consume orders --output json | martlet produce orders-copy --input json
             """)
 
@@ -88,6 +89,8 @@ struct Produce: AsyncParsableCommand {
 
     @Option(help: "table: only a count at the end; json: each record's partition and offset.") var output: OutputFormat = .table
 
+    @OptionGroup var schemas: EncodingOptions
+
     /// The spelling of kcat and kafka-console-producer.
     @Option(name: [.customShort("t"), .customLong("topic")], help: .private) var namedTopic: String?
 
@@ -124,6 +127,7 @@ struct Produce: AsyncParsableCommand {
         }
         try await cluster.withClient(failingOver: true) { client in
             let sender = RecordSender(client, codec: compression.codec, acks: acks, printsOffsets: output == .json)
+            sender.encoders = try await schemas.encoders(client, patience: .seconds(cluster.timeout))
             do {
                 if let target { try await sender.prepare(target, partition: partition) }
                 if input == .json { try await sendJSON(common, sender) } else { try await sendValues(common, sender) }
@@ -167,23 +171,24 @@ struct Produce: AsyncParsableCommand {
     }
 
     private func sendValues(_ common: ProducerRecord, _ sender: RecordSender) async throws {
-        if tombstone, key != nil { return try await sender.send([common], to: common.topic) }
+        func send(_ records: [ProducerRecord]) async throws { try await sender.send(sender.encoded(records), to: common.topic) }
+        if tombstone, key != nil { return try await send([common]) }
         let separator = keySeparator.map { EscapedBytes.read($0.utf8) }
         var maker = LineRecords(common, keySeparator: separator, linesAreKeys: tombstone, emptyIsNull: emptyAsNull)
         if !files.isEmpty {
-            for file in files { try await sender.send(maker.take([try InputStreamFile.contents(of: file)]), to: common.topic) }
+            for file in files { try await send(maker.take([try InputStreamFile.contents(of: file)])) }
         } else if !values.isEmpty {
-            try await sender.send(maker.take(values.map { ByteBuffer(string: $0) }), to: common.topic)
+            try await send(maker.take(values.map { ByteBuffer(string: $0) }))
         } else {
-            try await forEachChunkOfLines { lines in try await sender.send(maker.take(lines), to: common.topic) }
+            try await forEachChunkOfLines { lines in try await send(maker.take(lines)) }
         }
         if let note = maker.keylessNote { Console.note(note) }
     }
 
     private func sendJSON(_ common: ProducerRecord, _ sender: RecordSender) async throws {
-        var reader = JSONRecords(common, keepsPartitions: !repartition)
+        var reader = JSONRecords(common, keepsPartitions: !repartition, encodedParts: schemas.encodedParts)
         try await forEachChunkOfLines { lines in
-            let topics = Dictionary(grouping: try reader.take(lines), by: \.topic).sorted { $0.key < $1.key }
+            let topics = Dictionary(grouping: try sender.encoded(reader.take(lines)), by: \.topic).sorted { $0.key < $1.key }
             let advice = partition == nil ? "; add partitions, or let the keys select them with --repartition" : ""
             for (topic, records) in topics {
                 try await sender.prepare(topic, partition: records.compactMap(\.partition).max(), advice: advice)

@@ -15,9 +15,11 @@ struct ConfigureSchemas: AsyncParsableCommand {
 
     @OptionGroup var options: SchemaCommandOptions
 
-    @Argument(help: "A subject, or :.NAME: for a context. Default: the registry.", transform: SchemaCommandOptions.subject) var subject: String?
+    @Argument(help: "A subject, or :.NAME: for a context. Default: the registry.", transform: SchemaCommandOptions.subject) var subject:
+        String?
 
-    @Option(help: ArgumentHelp("BACKWARD, FORWARD or FULL, each optionally with _TRANSITIVE; or NONE.", valueName: "level")) var compatibility: String?
+    @Option(help: ArgumentHelp("BACKWARD, FORWARD or FULL, each optionally with _TRANSITIVE; or NONE.", valueName: "level"))
+    var compatibility: String?
 
     @Option(help: ArgumentHelp("STRICT, or LENIENT to let any JSON Schema gain and lose optional properties.", valueName: "policy"))
     var compatibilityPolicy: String?
@@ -27,7 +29,10 @@ struct ConfigureSchemas: AsyncParsableCommand {
     func run() async throws {
         func value(_ text: String?) -> JSONValue? { text.map { .string($0.uppercased()) } }
         let changes = [
-            (path: RegistryClient.path("config", subject ?? ""), body: JSONValue(members: ["compatibility": value(compatibility), "compatibilityPolicy": value(compatibilityPolicy)])),
+            (
+                path: RegistryClient.path("config", subject ?? ""),
+                body: JSONValue(members: ["compatibility": value(compatibility), "compatibilityPolicy": value(compatibilityPolicy)])
+            ),
             (path: RegistryClient.path("mode", subject ?? ""), body: JSONValue(members: ["mode": value(mode)])),
         ]
         let settings = try await options.withRegistry { registry in
@@ -112,13 +117,17 @@ struct ImportSchemas: AsyncParsableCommand {
 
     func validate() throws {
         _ = try source()
-        if let context, context.contains(":") || context.trimmingPrefix(".").isEmpty { throw ValidationError("--context needs a name without colons") }
+        if let context, context.contains(":") || context.trimmingPrefix(".").isEmpty {
+            throw ValidationError("--context needs a name without colons")
+        }
     }
 
     private func source() throws -> RegistryOptions {
         let names = ("--from", "--from-user", "--from-password-file", "--from-ca")
         do {
-            if let found = try RegistryOptions(url: from, user: fromUser, passwordFile: fromPasswordFile, ca: fromCa, names: names) { return found }
+            if let found = try RegistryOptions(url: from, user: fromUser, passwordFile: fromPasswordFile, ca: fromCa, names: names) {
+                return found
+            }
         } catch {
             throw ValidationError("\(error)")
         }
@@ -135,8 +144,12 @@ struct ImportSchemas: AsyncParsableCommand {
         if options.output == .json {
             try Console.json(report)
         } else {
-            Console.line("subjects: \(report.subjects); versions: \(report.imported) imported, \(report.unchanged) unchanged, \(report.deleted) soft-deleted")
+            Console.line(
+                "subjects: \(report.subjects); versions: \(report.imported) imported, \(report.unchanged) unchanged, \(report.deleted) soft-deleted"
+            )
         }
-        guard report.problems.isEmpty else { throw FormatError((["the import is incomplete:"] + report.problems).joined(separator: "\n  ")) }
+        guard report.problems.isEmpty else {
+            throw FormatError((["the import is incomplete:"] + report.problems).joined(separator: "\n  "))
+        }
     }
 }

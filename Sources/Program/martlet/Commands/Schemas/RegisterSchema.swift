@@ -40,15 +40,21 @@ struct SchemaFileOptions: ParsableArguments {
         let parts = text.split(separator: "=", maxSplits: 1)
         guard parts.count == 2 else { throw ValidationError("--reference \(text): expected NAME=SUBJECT or NAME=SUBJECT:VERSION") }
         var (subject, version) = (parts[1], -1)
-        if let colon = subject.lastIndex(of: ":"), let number = Int(subject[colon...].dropFirst()) { (subject, version) = (subject[..<colon], number) }
-        return JSONValue(members: ["name": .string(String(parts[0])), "subject": .string(String(subject)), "version": .literal(String(version))])
+        if let colon = subject.lastIndex(of: ":"), let number = Int(subject[colon...].dropFirst()) {
+            (subject, version) = (subject[..<colon], number)
+        }
+        return JSONValue(members: [
+            "name": .string(String(parts[0])), "subject": .string(String(subject)), "version": .literal(String(version)),
+        ])
     }
 
     /// Reads the file.
     func body(_ options: SchemaCommandOptions) throws -> JSONValue {
         if file == "-", options.outside.schemaRegistry == nil { try options.cluster.choice().target().requirePasswordFromElsewhere() }
         let bytes = Array(buffer: try InputStreamFile.contents(of: file))
-        guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else { throw FormatError("\(file) is not UTF-8") }
+        guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else {
+            throw FormatError("\(file) is not UTF-8")
+        }
         var language = try language()
         // Avro schemas are often in .json files too.
         if type == nil, case .success(let json) = Result(catching: { try JSONValue(parsing: bytes[...]) }),
@@ -57,7 +63,8 @@ struct SchemaFileOptions: ParsableArguments {
             language = .avro
         }
         return JSONValue(members: [
-            "schemaType": .string(language.rawValue.uppercased()), "schema": .string(text), "references": .array(try references.map(Self.reference)),
+            "schemaType": .string(language.rawValue.uppercased()), "schema": .string(text),
+            "references": .array(try references.map(Self.reference)),
         ])
     }
 
@@ -105,7 +112,9 @@ struct RegisterSchema: AsyncParsableCommand {
             // Older registries return only the id.
             var number = response["version"]?.integer
             if number == nil { number = try await schema.lookUp(body, in: registry) }
-            guard let number, let id = response["id"]?.integer else { throw FormatError("the registry did not return the id and the version") }
+            guard let number, let id = response["id"]?.integer else {
+                throw FormatError("the registry did not return the id and the version")
+            }
             guard options.output == .table else { return try Console.json(Line(subject: schema.subject, version: number, id: id)) }
             Console.line("\(schema.subject): version \(number), id \(id)")
         }
@@ -145,7 +154,8 @@ struct CheckSchema: AsyncParsableCommand {
             let isNew = try await registry.versions(of: schema.subject).isEmpty
             if isNew { Console.note("\(schema.subject) has no version yet, so every valid schema is compatible") }
             let version = against.map { "/\($0)" } ?? (isNew ? "/latest" : "")
-            let response = try await registry.send("POST", "/compatibility\(schema.path)/versions\(version)?verbose=true&normalize=\(schema.normalize)", body)
+            let response = try await registry.send(
+                "POST", "/compatibility\(schema.path)/versions\(version)?verbose=true&normalize=\(schema.normalize)", body)
             guard let isCompatible = response["is_compatible"]?.boolean else { throw FormatError("the registry did not return a verdict") }
             return Verdict(
                 subject: schema.subject, compatible: isCompatible, compatibility: try await registry.compatibility(of: schema.subject),
@@ -154,7 +164,9 @@ struct CheckSchema: AsyncParsableCommand {
         if options.output == .json {
             try Console.json(verdict)
         } else {
-            Console.line("\(verdict.compatible ? "compatible" : "incompatible") with \(schema.subject)\(verdict.compatibility.map { " (\($0))" } ?? "")")
+            Console.line(
+                "\(verdict.compatible ? "compatible" : "incompatible") with \(schema.subject)\(verdict.compatibility.map { " (\($0))" } ?? "")"
+            )
             for message in verdict.messages { Console.line("  \(message)") }
         }
         if !verdict.compatible { throw Self.incompatible }

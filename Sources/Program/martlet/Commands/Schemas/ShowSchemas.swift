@@ -43,7 +43,10 @@ struct ListSchemas: AsyncParsableCommand {
         if let subject, lines.isEmpty { throw FormatError("the subject \(subject) does not exist") }
         guard options.output == .table else { return try Console.json(lines) }
         let rows = lines.map { line -> [String?] in
-            [line.subject, line.version.map { "\($0)\(line.deleted ? " (deleted)" : "")" }, line.id?.description, line.type, line.compatibility]
+            [
+                line.subject, line.version.map { "\($0)\(line.deleted ? " (deleted)" : "")" }, line.id?.description, line.type,
+                line.compatibility,
+            ]
         }
         Console.table(["SUBJECT", "VERSION", "ID", "TYPE", "COMPATIBILITY"], rows.map { $0.map { $0 ?? "-" } })
     }
@@ -54,7 +57,10 @@ struct ListSchemas: AsyncParsableCommand {
         var lines: [Line] = []
         for number in all.suffix(subject == nil ? 1 : all.count) {
             let version = try await registry.version(number, of: name)
-            lines.append(Line(subject: name, version: number, id: version.id, type: version.type, compatibility: level, deleted: !live.contains(number)))
+            lines.append(
+                Line(
+                    subject: name, version: number, id: version.id, type: version.type, compatibility: level,
+                    deleted: !live.contains(number)))
         }
         return lines
     }
@@ -123,19 +129,25 @@ struct DiffSchemas: AsyncParsableCommand {
     func run() async throws {
         let (first, second) = try await options.withRegistry { registry in
             let (second, numbers) = try await (registry.version(new, of: subject), registry.versions(of: subject))
-            guard let number = old ?? numbers.last(where: { $0 < second.number }) else { throw FormatError("\(subject) has only one version") }
+            guard let number = old ?? numbers.last(where: { $0 < second.number }) else {
+                throw FormatError("\(subject) has only one version")
+            }
             return (try await registry.version(number, of: subject), second)
         }
         let rows = LineComparison.rows(first.allLines, second.allLines)
         guard options.output == .table else { return try Console.json(rows) }
-        for (sign, version) in [("---", first), ("+++", second)] { Console.line("\(sign) \(subject), version \(version.number), id \(version.id)") }
+        for (sign, version) in [("---", first), ("+++", second)] {
+            Console.line("\(sign) \(subject), version \(version.number), id \(version.id)")
+        }
         var rest = rows[...]
         while !rest.isEmpty {
             let same = rest.prefix { $0.old == $0.new }.map { " " + ($0.new ?? "") }
             let changed = rest.dropFirst(same.count).prefix { $0.old != $0.new }
             let (head, tail) = (rest.startIndex == 0 ? 0 : Self.contextLines, changed.isEmpty ? 0 : Self.contextLines)
             var lines = same
-            if same.count > head + tail + 1 { lines.replaceSubrange(head..<same.count - tail, with: ["@@ \(same.count - head - tail) unchanged lines"]) }
+            if same.count > head + tail + 1 {
+                lines.replaceSubrange(head..<same.count - tail, with: ["@@ \(same.count - head - tail) unchanged lines"])
+            }
             lines += changed.compactMap(\.old).map { "-" + $0 }
             lines += changed.compactMap(\.new).map { "+" + $0 }
             Console.line(lines.joined(separator: "\n"))

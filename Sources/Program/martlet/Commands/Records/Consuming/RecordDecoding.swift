@@ -7,34 +7,12 @@ import NodeConfig
 package import RecordFormats
 
 struct DecodingOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Decode Avro, Protobuf and JSON Schema records with the schemas of this registry.", valueName: "url"))
-    var schemaRegistry: String?
-
-    @Option(help: ArgumentHelp("The user for basic authentication to the schema registry.", valueName: "name"))
-    var schemaRegistryUser: String?
-
-    @Option(help: ArgumentHelp("The file whose first line is that user's password.", valueName: "file"), completion: .file())
-    var schemaRegistryPasswordFile: String?
-
-    @Option(help: ArgumentHelp("The CAs that issue the schema registry's certificate.", valueName: "file"), completion: .file())
-    var schemaRegistryCa: String?
+    @OptionGroup var outside: OutsideRegistryOptions
 
     @Option(help: ArgumentHelp("How to decode keys. Default: by their schema if there is a registry, or else raw.", valueName: "format"))
     var keyFormat: FieldFormat?
 
     @Option(help: ArgumentHelp("How to decode values, with the same default.", valueName: "format")) var valueFormat: FieldFormat?
-
-    func validate() throws { _ = try registry() }
-
-    func registry() throws -> RegistryOptions? {
-        do {
-            return try RegistryOptions(
-                url: schemaRegistry, user: schemaRegistryUser, passwordFile: schemaRegistryPasswordFile, ca: schemaRegistryCa,
-                names: ("--schema-registry", "--schema-registry-user", "--schema-registry-password-file", "--schema-registry-ca"))
-        } catch {
-            throw ValidationError("\(error)")
-        }
-    }
 }
 
 extension FieldFormat: ExpressibleByArgument {}
@@ -59,8 +37,8 @@ struct RecordDecoding {
 
     /// - Parameter layout: what it does not print is not decoded.
     init(_ options: DecodingOptions, for layout: RecordPrinter.Layout = .json) throws {
-        registry = try options.registry().map(SchemaCache.init)
-        let standard: FieldFormat? = options.schemaRegistry == nil ? nil : .auto
+        registry = try options.outside.registry().map(SchemaCache.init)
+        let standard: FieldFormat? = options.outside.schemaRegistry == nil ? nil : .auto
         keyFormat = layout.prints(.key) ? options.keyFormat ?? standard : .raw
         valueFormat = layout.prints(.value) ? options.valueFormat ?? standard : .raw
         if case .json = layout { addsJSON = true }

@@ -29,11 +29,14 @@ struct EncodingOptions: ParsableArguments {
         for part in parts where part.subject == nil && (part.version != nil || part.message != nil) {
             throw ValidationError("--\(part.name)-version and --\(part.name)-message need --\(part.name)-subject")
         }
-        if outside.schemaRegistry != nil, encodedParts.isEmpty { throw ValidationError("--schema-registry needs --value-subject or --key-subject") }
+        if outside.schemaRegistry != nil, encodedParts.isEmpty {
+            throw ValidationError("--schema-registry needs --value-subject or --key-subject")
+        }
     }
 
     func encoders(_ client: KafkaClient, patience: Duration) async throws -> [SubjectEncoder] {
-        let registry = try outside.registry().map { RegistryClient($0, patience: patience) } ?? RegistryClient(builtInto: client, patience: patience)
+        let registry =
+            try outside.registry().map { RegistryClient($0, patience: patience) } ?? RegistryClient(builtInto: client, patience: patience)
         var encoders: [SubjectEncoder] = []
         for (name, subject, version, message) in parts {
             guard let subject else { continue }

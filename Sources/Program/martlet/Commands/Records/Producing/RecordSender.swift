@@ -27,6 +27,8 @@ final class RecordSender {
     /// How long the loss or the return of a leader may go unnoticed.
     private static let leadersAgeMax: Duration = .seconds(1)
 
+    var encoders: [SubjectEncoder] = []
+    private var encodedCount = 0
     private let client: KafkaClient
     private let writer: BatchWriter
     private let printsOffsets: Bool
@@ -53,6 +55,17 @@ final class RecordSender {
         guard let partition, !(0..<count).contains(partition) else { return }
         throw KafkaClientError.invalid(
             "partition \(partition) of \(topic): the topic has \(count) partition\(count == 1 ? "" : "s")\(advice)")
+    }
+
+    /// Call it with the records in the order of the input, so that an error names the right one.
+    func encoded(_ records: [ProducerRecord]) throws -> [ProducerRecord] {
+        guard !encoders.isEmpty else { return records }
+        var records = records
+        for index in records.indices {
+            encodedCount += 1
+            for encoder in encoders { try encoder.encode(&records[index], position: encodedCount) }
+        }
+        return records
     }
 
     func send(_ records: [ProducerRecord], to topic: String) async throws {
