@@ -12,13 +12,15 @@ from confluent_kafka.schema_registry.avro import AvroDeserializer
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer
 from confluent_kafka.serialization import MessageField, SerializationContext
-from google.type.date_pb2 import Date
+from google.rpc.status_pb2 import Status
 from playwright.sync_api import expect
 
 from harness.console import TOKEN, address, chromium, log_in, photograph
 from harness.node import Node
 from harness.schemas import REGISTRY, call, record, register, url
 from harness.waiting import DEADLINE
+
+pytestmark = pytest.mark.computes
 
 
 @pytest.fixture(scope="module")
@@ -119,8 +121,8 @@ def test_confluents_deserializers_read_what_produce_encodes(node: Node) -> None:
     cases = [
         ("avro", with_field({"type": "long", "logicalType": "timestamp-millis"}), '{"type":"array","items":"Order"}', [{"total": at}], [],
          AvroDeserializer(client), [{"total": datetime.datetime.fromisoformat(at)}], '[{"total":true}]', "[0].total"),
-        ("protobuf", "message Unused {}", 'syntax="proto3"; package google.type; import "Order"; message A {} message Date { int32 year=1; }', {"year": 2026},
-         ["--value-message", "Date"], ProtobufDeserializer(Date, {}, client), Date(year=2026), '{"yaer":1}', "yaer"),
+        ("protobuf", "message Unused {}", 'syntax="proto3"; package google.rpc; import "Order"; message A {} message Status { int32 code=1; }', {"code": 5},
+         ["--value-message", "Status"], ProtobufDeserializer(Status, {}, client), Status(code=5), '{"coed":1}', "coed"),
         ("json", '{"type":"integer"}', '{"properties":{"n":{"$ref":"Order"}}}', {"n": 1}, [],
          JSONDeserializer(None, schema_registry_client=client), {"n": 1}, '{"n":"1"}', "n"),
     ]
