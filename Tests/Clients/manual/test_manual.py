@@ -43,6 +43,10 @@ def test_the_security_procedures_let_authorized_users_produce_and_consume(tmp_pa
     assert run_page("docs/operate/security.md", tmp_path).count("order from alice") == 2, "consumed before and after the CA was replaced"
 
 
+def test_the_schema_recipes_register_two_versions(tmp_path: pathlib.Path) -> None:
+    assert "orders-value: version 2, id 2" in run_page("docs/start/schemas.md", tmp_path)
+
+
 def test_the_recipes_copy_a_record_and_a_tombstone_and_find_the_node_healthy(tmp_path: pathlib.Path) -> None:
     start = Block(0, "martlet serve >log 2>&1 &\nuntil martlet health; do sleep 1; done\n")
     read_copy = Block(0, "martlet consume orders-copy --format 'copied %k %V\\n'\n")

@@ -40,7 +40,11 @@ def test_subject_acls_hold_on_the_port_in_commands_in_the_console_and_on_the_top
     write(node, "orders", [framed(number, b"\2")])
     for user, sees in (("alice", True), ("mallory", False)):
         assert ("salary" in run(user, "consume", "orders")) == sees
-        assert ("salary" in Api(node, user=user, password="secret").call("records?name=orders&from=oldest")) == sees
+        assert ("salary" in run(user, "schemas", "show", "orders-value", status=0 if sees else 1)) == sees
+        console = Api(node, user=user, password="secret")
+        assert ("salary" in console.call("records?name=orders&from=oldest")) == sees
+        assert ("salary" in console.call("subject?name=orders-value", status=200 if sees else 403)) == sees
+        assert ("orders-value" in console.call("schemas")) == sees
     assert "salary" in node.martlet("consume", TOPIC)
     assert "salary" not in run("mallory", "consume", TOPIC, status=1)
     assert "AUTHORIZATION" in run("mallory", "topics", "alter", TOPIC, "--config", "segment.ms=60000", status=1).upper()

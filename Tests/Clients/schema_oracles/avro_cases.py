@@ -135,5 +135,5 @@ def complete(test: dict[str, Any], chance: random.Random) -> list[str]:
     for direction, pair in (("backward", (new, old)), ("forward", (old, new))):
         result = avro.compatibility.ReaderWriterCompatibilityChecker().get_compatibility(*pair)
         agrees = (result.compatibility is avro.compatibility.SchemaCompatibilityType.compatible) == test.get(direction)
-        notes.append("Python's verdict is Java's" if agrees else "Python's verdict differs from Java's, which counts")
+        notes.append("Python's verdict is Java's" if agrees else "Python's verdict differs from Java's, which decides")
     return notes

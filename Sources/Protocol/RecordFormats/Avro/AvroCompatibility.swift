@@ -39,11 +39,12 @@ final class AvroCompatibility {
     /// The type that a reader would use: one with the same full name, or else one that an alias, the simple name or a promotion allows.
     private func match(for written: Int, among choices: [Int]) throws -> Int? {
         let details = writer.details[written]
-        try budget.charge(1 + choices.count / 4)
+        let weight = 1 + details.label.utf8.count / 64
+        try budget.charge(weight * (1 + choices.count / 4))
         if let same = choices.first(where: { reader.details[$0].label == details.label && isSameKind($0, written) }) { return same }
         return try choices.first { choice in
             let other = reader.details[choice]
-            try budget.charge(1 + other.aliases.count)
+            try budget.charge(weight * (1 + other.aliases.count))
             guard let name = details.name else { return Self.promotions[details.keyword]?.contains(other.keyword) == true }
             return isSameKind(choice, written) && (other.name?.simple == name.simple || other.aliases.contains { $0.full == name.full })
         }

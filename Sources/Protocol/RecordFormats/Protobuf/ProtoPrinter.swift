@@ -120,7 +120,12 @@ struct ProtoPrinter {
 
     private func assignments(_ options: [ProtoOption]) throws -> [Lines] {
         try options.filter { printsExtensions || !$0.name.hasPrefix("(") || $0.name.hasPrefix("(confluent.") }
-            .map { Self.wrap("\($0.name) = ", try value($0.value), "") }
+            .map { option in
+                let lines = Self.wrap("\(option.name) = ", try value(option.value), "")
+                // Normalizing repeats the options of an `extensions` statement for each of its ranges.
+                try budget.charge(lines[0])
+                return lines
+            }
     }
 
     private func statements(_ options: [ProtoOption]) throws -> Lines { try assignments(options).flatMap { Self.wrap("option ", $0, ";") } }
