@@ -41,7 +41,7 @@ final class MetadataHost: CoreService {
         if voters.min()?.node == context.nodeID { machine.replica.campaign() }
         context.gateway.controller = machine
         // With other voters, the log may have no new entry for a node that restarts. A single node registers when it becomes the leader.
-        if mark.configuration.voters.count > 1, isRegistered(in: machine.image) { node.noteRegistered() }
+        if mark.configuration.voters != [context.voter], isRegistered(in: machine.image) { node.noteRegistered() }
     }
 
     private func isRegistered(in image: MetadataImage) -> Bool {

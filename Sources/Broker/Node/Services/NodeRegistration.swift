@@ -72,7 +72,10 @@ final class NodeRegistration: CoreService {
         } done: { [weak self] result in
             // The next heartbeat finds the result in the metadata.
             self?.state = .idle
-            if case .success = result { self?.node.noteCaughtUp() }
+            guard case .success = result, let self else { return }
+            // The registration may be in the checkpoint, with no later change of the metadata.
+            if context.gateway.controller?.image.voter(on: record.id) == context.voter { node.noteRegistered() }
+            node.noteCaughtUp()
         }
     }
 }
