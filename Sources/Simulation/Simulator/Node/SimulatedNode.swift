@@ -58,6 +58,12 @@ final class SimulatedNode {
         }
     }
 
+    /// When its last shortage of descriptors or inodes ends.
+    var shortageEnd: Int64?
+
+    /// Whether a response that arrives now may be from the time of a shortage.
+    func hadShortage(before now: Int64) -> Bool { shortageEnd.map { now < $0 + 5_000_000_000 } ?? false }
+
     init(_ index: Int, configuration: NodeConfiguration, clock: SimulatedClock, disk: SimulatedDisk, random: SeededRandom) {
         self.index = index
         self.configuration = configuration

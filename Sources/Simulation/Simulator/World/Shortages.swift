@@ -46,6 +46,7 @@ struct Shortages {
         guard node.alive?.node.isReady == true else { return }
         world.trace.note("\(world.queue.now) node \(node.index): \(mark) until \(until)")
         var isReported: Bool { node.alive?.node.problems.all.contains { $0.kind == .outOfFiles } ?? false }
+        node.shortageEnd = until
         let (key, wasReported) = (node.key, isReported)
         while let event = world.queue.next(before: until) {
             switch event {

@@ -173,7 +173,7 @@ final class SessionConsumer: SimulatedClient {
         // The archive is unavailable.
         case .kafkaStorageError where world.profile.traffic.isArchived: return
         // A file is damaged, or the node has no descriptor for it.
-        case .kafkaStorageError where world.bitRot != nil || world.profile.hasShortages:
+        case .kafkaStorageError where world.bitRot != nil || world.nodes.contains(where: { $0.hadShortage(before: world.queue.now) }):
             positions[asked.number].uselessResponses = 0
             return cluster.forgetLeader(of: place.topic, place.partition)
         default: throw failure("reading group \(place.group) from \(asked.offset) is answered \(response.errorCode)")
