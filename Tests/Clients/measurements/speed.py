@@ -18,6 +18,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
+from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.distance import DelayingRelay
 from harness.node import binary, free_ports
@@ -48,9 +49,10 @@ LOADS = {
 
 
 @contextlib.contextmanager
-def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, object]) -> Iterator[Cluster]:
+def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, object], tls: bool = False) -> Iterator[Cluster]:
     with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        cluster = Cluster(pathlib.Path(directory), nodes, settings)
+        certificates = Certificates(pathlib.Path(directory) / "certificates") if tls else None
+        cluster = Cluster(pathlib.Path(directory), nodes, settings, certificates)
         stack.callback(cluster.end)
         for node, peer in zip(cluster.nodes, cluster.peers.split(",")):
             node.program = program
@@ -92,7 +94,8 @@ def settle(cluster: Cluster) -> None:
 def generate(cluster: Cluster, load: Load, count: int) -> dict[str, float]:
     """Runs a load, and returns its rate and, where the load generator reports it, its median latency."""
     if load.bench:
-        command = [binary(), "bench", *load.bench.split(), str(count), "--topic", load.topic, "--bootstrap", cluster.address]
+        command = [binary(), "bench", *load.bench.split(), str(count), "--topic", load.topic, "--bootstrap"]
+        command += [f"localhost:{cluster.nodes[0].tls_port}", "--tls-ca", cluster.certificates.ca] if cluster.certificates else [cluster.address]
         report = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True, timeout=DEADLINE).stdout)
         assert not report.get("failed") and not report.get("failedRecords"), report
         return {"per_second": count / report["seconds"], "latency_ms": report["latencyMs"]["p50"]}
@@ -124,12 +127,13 @@ def main() -> None:
     parser.add_argument("--scale", type=float, default=1, help="multiplies the length of each run")
     parser.add_argument("--round-trip-ms", type=float, default=0, help="between any two nodes, added by a relay")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for the program under test")
+    parser.add_argument("--tls", action="store_true", help="between the nodes, and for the loads of `martlet bench`")
     options = parser.parse_args()
     sides = [("baseline", options.baseline, {}), ("tested", binary(), dict(setting.split("=", 1) for setting in options.set))]
     runs: dict[tuple[str, str], list[dict[str, float]]] = {}
     for number in range(options.rounds):
         for side, program, settings in reversed(sides) if number % 2 else sides:
-            with running(program, options.nodes, options.round_trip_ms, settings) as cluster:
+            with running(program, options.nodes, options.round_trip_ms, settings, options.tls) as cluster:
                 for name in options.loads:
                     runs.setdefault((name, side), []).append(measure(cluster, LOADS[name], options.scale))
                     print(f"round {number + 1}, {side}, {name}: {runs[name, side][-1]}", file=sys.stderr)

@@ -114,7 +114,7 @@ package struct ProduceBench: Sendable {
         return options.isIdempotent ? (try await client.newProducerID(), nil) : nil
     }
 
-    private func factory() throws(KafkaClientError) -> BatchFactory {
+    func factory() throws(KafkaClientError) -> BatchFactory {
         do throws(RecordsError) {
             return try BatchFactory(
                 recordBytes: options.recordBytes, batchBytes: options.batchBytes, batchRecords: options.batchRecords, codec: options.codec,

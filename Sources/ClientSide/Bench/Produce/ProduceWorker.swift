@@ -14,6 +14,7 @@ final class ProduceWorker {
         var bytes: ByteBuffer
         var baseSequence: Int32 = -1
         var due: Int64 = 0
+        var baseOffset: Int64 = -1
 
         init(lane: Int, records: Int, bytes: ByteBuffer) {
             self.lane = lane
@@ -56,6 +57,8 @@ final class ProduceWorker {
     private var result = ProduceResult()
     private let done: EventLoopPromise<ProduceResult>
     private var isDone = false
+    /// Gets the offsets of each acknowledged batch, and when its first record was due.
+    var onAcknowledged: ((_ partition: Int32, Range<Int64>, _ due: Int64) -> Void)?
 
     /// - Parameter share: the number of records to send.
     init(
@@ -199,7 +202,9 @@ final class ProduceWorker {
             return pipe.sendWithoutAnswer(request, version: version) { self.answered(batch, $0.map { .none }) }
         }
         pipe.send(request, version: version) { response in
-            self.answered(batch, response.map { $0.responses.first?.partitionResponses.first?.errorCode ?? .unknownServerError })
+            let partition = response.map { $0.responses.first?.partitionResponses.first }
+            if case .success(let partition?) = partition { batch.baseOffset = partition.baseOffset }
+            self.answered(batch, partition.map { $0?.errorCode ?? .unknownServerError })
         }
     }
 
@@ -225,6 +230,7 @@ final class ProduceWorker {
         lastResponse = .now()
         result.latencies.record(nanoseconds: Self.now() - batch.due)
         result.records += batch.records
+        onAcknowledged?(lanes[batch.lane].partition, batch.baseOffset..<batch.baseOffset + Int64(batch.records), batch.due)
         result.bytes += batch.bytes.readableBytes
         // Take the buffer out of the batch, so that it is uniquely owned and the next stamp does not copy it.
         let bytes = batch.bytes
