@@ -13,6 +13,8 @@ public protocol Disk: Sendable {
     func exists(_ path: String) throws(DiskError) -> Bool
     /// - Throws: ``DiskError`` of kind `.notFound` if `mode` is not `.create` and there is no such file.
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile
+    /// Like ``open(_:_:)`` with ``OpenMode/create``, for a caller that must not wait. The disk may use a file that it has created ahead.
+    func createPromptly(_ path: String) throws(DiskError) -> any DiskFile
     /// Removes a file, or an empty directory.
     func remove(_ path: String) throws(DiskError)
     /// Atomically renames `from` to `to`, replacing any existing file.
@@ -108,6 +110,8 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
 }
 
 extension Disk {
+    public func createPromptly(_ path: String) throws(DiskError) -> any DiskFile { try open(path, .create) }
+
     /// For a disk that does not record its failures.
     public func takeShortage() -> DiskError? { nil }
 

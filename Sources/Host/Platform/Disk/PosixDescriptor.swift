@@ -17,12 +17,17 @@ final class PosixDescriptor: Sendable {
         PosixDescriptor(try openNumber(path, below: root, flags, operation: "open"))
     }
 
+    /// Creates a file that has no name yet. Nil, with `errno` set, if that fails.
+    static func openLinkable(below root: Int32) -> PosixDescriptor? {
+        let unnamed: Int32 = 0o20000000 | O_DIRECTORY  // O_TMPFILE
+        let number = openat(root, ".", unnamed | O_RDWR | O_CLOEXEC, fileMode)
+        return number >= 0 ? PosixDescriptor(number) : nil
+    }
+
     /// Creates a file that has no name, on the file system of a directory.
     /// - Parameter path: names the file in errors.
     static func openUnnamed(below root: Int32, for path: String) throws(DiskError) -> PosixDescriptor {
-        let unnamed: Int32 = 0o20000000 | O_DIRECTORY  // O_TMPFILE
-        let number = openat(root, ".", unnamed | O_RDWR | O_CLOEXEC, fileMode)
-        if number >= 0 { return PosixDescriptor(number) }
+        if let file = openLinkable(below: root) { return file }
         guard errno == EOPNOTSUPP || errno == EISDIR else { throw .last("open", path) }
         // Not every file system has such files. There the file has a name for an instant.
         let name = ".martlet-\(UInt64.random(in: .min ... .max))"

@@ -14,6 +14,7 @@ package final class PosixDisk: Disk {
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
     private let reclaimer = SpaceReclaimer()
+    let spares = SpareFiles()
     private let shortages = ShortageRecorder()
 
     /// The name of the lock file in the data directory.
@@ -64,6 +65,11 @@ package final class PosixDisk: Disk {
             }
         let file = try shortages.watching { () throws(DiskError) in try PosixDescriptor.open(path, below: root.number, flags) }
         return PosixFile(file, path: path, lock: lock)
+    }
+
+    package func createPromptly(_ path: String) throws(DiskError) -> any DiskFile {
+        spares.link(to: path, below: root)
+        return try open(path, .create)
     }
 
     package func remove(_ path: String) throws(DiskError) {

@@ -115,7 +115,7 @@ extension PartitionLog {
             if hasDirectory, try !disk.exists(directory) { noteDirectoryLost() }
             if !hasDirectory { try disk.createDirectory(directory) }
             hasDirectory = true
-            let file = try disk.open(path(SegmentFiles.log(segment.id)), .create)
+            let file = try disk.createPromptly(path(SegmentFiles.log(segment.id)))
             if try file.size() > 0 { try file.truncate(to: 0) }
             segment.keep(file, in: openSegments)
             return file

@@ -1,7 +1,8 @@
 import Environment
 import Foundation
-import Platform
 import Testing
+
+@testable import Platform
 
 @Suite struct PosixDiskTests {
     let temporary: TemporaryDirectory
@@ -20,6 +21,16 @@ import Testing
         var bytes = [UInt8](repeating: 0, count: Int(try file.size()) + 16)
         let count = try bytes.withUnsafeMutableBytes { try file.read(at: 0, into: $0) }
         return Array(bytes[..<count])
+    }
+
+    @Test func aFileThatWasCreatedAheadIsEmptyAndReplacesNoOther() async throws {
+        try write([1, 2], at: 0, to: try disk.createPromptly("first"))
+        for (name, expected) in [("second", [UInt8]()), ("first", [1, 2])] {
+            for _ in 0..<3000 where disk.spares.count == 0 { try await Task.sleep(for: .milliseconds(10)) }
+            #expect(disk.spares.count > 0)
+            #expect(try contents(disk.createPromptly(name)) == expected)
+        }
+        #expect(try disk.list("").sorted() == ["first", "lock", "second"])
     }
 
     @Test func otherUsersHaveNoAccessToNewFilesAndDirectories() throws {
