@@ -12,6 +12,14 @@ struct ErasureTimes {
     /// Work waits this long, so that one pass covers many deletions. The other half of the limit is for the pass.
     var delay: Duration { limit / 2 }
 
+    /// A round spreads its checkpoints over this time. In a burst, their syncs would delay the journal's.
+    var spread: Duration { min(.seconds(60), limit / 5) }
+
+    /// How many more Raft groups a round may checkpoint in one step. Few groups are no burst, and a round that is late hurries.
+    func checkpoints(per step: Duration, of groups: Int, after elapsed: Duration) -> Int {
+        groups <= 128 || elapsed >= spread ? .max : Int((Double(groups) * (step / spread)).rounded(.up))
+    }
+
     func problem(_ files: String) -> NodeProblem {
         NodeProblem(
             .erasureOverdue, "\(files) may hold records that were deleted more than \(limit.milliseconds / 1000) s ago",
@@ -34,9 +42,11 @@ final class JournalEraser: CoreService {
     private var lookedAt: Instant
     /// No record that waits for a round was written before this time.
     private var recordsSince: Instant?
-    /// The round in progress: ``ErasureStatus/rounds`` before it, and when it becomes overdue.
-    private var round: (after: Int, deadline: Instant)?
+    /// The round in progress: ``ErasureStatus/rounds`` before it, when it began, and when it becomes overdue.
+    private var round: (after: Int, began: Instant, deadline: Instant)?
     private var isOverdue = false
+    /// The Raft groups of the previous step.
+    private var requested: Set<RaftGroupID> = []
 
     init(_ node: Node, at now: Instant) {
         self.node = node
@@ -51,10 +61,14 @@ final class JournalEraser: CoreService {
         let status = node.journal.erasure
         if let round, status.rounds > round.after { self.round = nil }
         recordsSince = status.hasRecords ? recordsSince ?? lookedAt : nil
-        if round != nil {
-            release(status.pinning)
+        if let round {
+            let count = times.checkpoints(per: now - lookedAt, of: status.groups, after: now - round.began)
+            // The status is from before the previous step's checkpoints.
+            let groups = count == .max ? status.pinning : Array(status.pinning.filter { !requested.contains($0) }.prefix(count))
+            requested = Set(groups)
+            release(groups)
         } else if let since = recordsSince, now - since >= times.delay {
-            (round, recordsSince) = ((status.rounds, since + times.limit), nil)
+            (round, recordsSince) = ((status.rounds, now, since + times.limit), nil)
             node.journal.beginErasure()
         } else if !status.moved.isEmpty {
             for inbox in node.replicationInboxes { inbox.post { $0.checkpoint(status.moved) } }

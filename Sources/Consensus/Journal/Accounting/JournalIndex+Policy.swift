@@ -56,7 +56,17 @@ extension JournalIndex {
     /// most 256.
     func checkpointWanted(limits: JournalLimits) -> [RaftGroupID] {
         let oldest = pinning(limits: limits)
-        return oldest.isEmpty ? largest(limits: limits) : oldest
+        let wanted = oldest.isEmpty ? largest(limits: limits) : oldest
+        return wanted.isEmpty ? [] : Array(wanted.prefix(checkpointsAtOnce(limits: limits)))
+    }
+
+    /// A burst of checkpoints delays the journal's syncs. Just over its limits the journal asks for 8, and an eighth over them for 256.
+    private func checkpointsAtOnce(limits: JournalLimits) -> Int {
+        let fullness = max(
+            Double(uncheckpointedBytes) / Double(max(1, limits.uncheckpointedBytesMax)),
+            Double(totalBytes) / Double(max(1, limits.totalBytesWanted)),
+            Double(uncheckpointedEntries) / Double(max(1, limits.entriesMax(groups: groupCount))))
+        return Int(min(256, max(8, (fullness - 1) * 8 * 256)))
     }
 
     /// The groups with the most entries, if there are too many entries. A small entry costs as much to replay as a large one.

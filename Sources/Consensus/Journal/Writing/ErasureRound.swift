@@ -7,6 +7,8 @@ public struct ErasureStatus: Sendable, Equatable {
     public var hasRecords = false
     /// Rounds that have ended since the journal was opened.
     public var rounds = 0
+    /// How many Raft groups had entries when the round began.
+    public var groups = 0
     /// The Raft groups whose entries kept the old files in use at the last step, oldest first.
     public var pinning: [RaftGroupID] = []
     /// The Raft groups whose entries the last round copied to the new files. They need a checkpoint as soon as they apply anything.
@@ -43,7 +45,8 @@ struct ErasureRound: Sendable {
 
     mutating func request() { if phase == .idle { phase = .requested } }
 
-    mutating func begin(at segment: UInt64) {
+    mutating func begin(at segment: UInt64, in index: JournalIndex) {
+        status.groups = index.places.count { $0?.entries.isEmpty == false }
         phase = .emptying(below: segment)
         (status.hasRecords, status.moved, moved) = (false, [], [])
     }
@@ -51,6 +54,7 @@ struct ErasureRound: Sendable {
     mutating func end() {
         phase = .idle
         status.rounds += 1
+        status.groups = 0
         status.pinning = []
         status.moved = moved.sorted()
     }

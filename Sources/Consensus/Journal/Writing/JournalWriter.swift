@@ -309,7 +309,7 @@ struct JournalWriter: Sendable {
             if erasure.phase == .requested, end > 0 {
                 while let spare = spares.popLast() { try disk.remove(spare) }
                 guard try beginSegment() else { return [] }
-                erasure.begin(at: segment)
+                erasure.begin(at: segment, in: index)
             }
         } catch { throw JournalError(error) }
         let moves = erasure.moves(of: step.groupsToMove, in: index, bytesMax: Self.erasureBytesMax, freeBytes: spareBytes)
