@@ -27,7 +27,7 @@ extension Node {
     /// Whether this node started alone, and has not yet exchanged a ``HistoryReport`` with an unregistered peer. The peer may be new, or
     /// this node may be a backup from before the cluster grew. Until that is known, the peer does not count as live and is not admitted.
     func isUncheckedStranger(_ peer: NodeID) -> Bool {
-        guard !gate.isEnabled, !gate.hasCleared(peer), founders == [identity.voter] else { return false }
+        guard !gate.isEnabled, founders.count == 1, !gate.hasCleared(peer), founders == [identity.voter] else { return false }
         let image = gateway.metadata.current
         return image.featureLevel >= .journalWitnesses && image.nodes[peer] == nil
     }

@@ -66,17 +66,17 @@ final class ReplicaSteering: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        let image = context.gateway.metadata
-        guard image.nodes.count > 1 || context.founders.count > 1 || (context.isHome && !context.acquaintances.isEmpty),
+        guard context.founders.count > 1 || context.gateway.metadata.nodes.count > 1 || (context.isHome && !context.acquaintances.isEmpty),
             resigning == nil
         else { return nil }
         for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
         for group in context.replication.newlyLed where returnDelay.isEnabled {
-            if let preferred = wantedMembers(of: group, image)?.leader { returnDelay.restart(for: preferred, at: now) }
+            if let preferred = wantedMembers(of: group, context.gateway.metadata)?.leader { returnDelay.restart(for: preferred, at: now) }
         }
         let isPresenceNew = circumstances?.presenceVersion != context.replication.presenceVersion
-        if hasTakenOverDegradedGroup { reportTakeovers(image, at: now) }
+        if hasTakenOverDegradedGroup { reportTakeovers(context.gateway.metadata, at: now) }
         guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
+        let image = context.gateway.metadata
         returnDelay.note(living: context.liveCluster.living, at: now)
         let renewed = renewedNodes(image)
         let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)

@@ -131,6 +131,7 @@ final class SimulatedWorld {
             configuration.firstVoters = voters
             configuration.newDirectoryID = voters[index].directory
             configuration.mutant = mutant
+            if seed % 17 == 16 { configuration.backgroundWindow = .milliseconds(10) }
             if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features
             configuration.rack = Self.rack(ofNode: index)
