@@ -71,6 +71,7 @@ let package = Package(
         .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
         .target(name: "CConsoleFiles", exclude: ["web", "tsconfig.json"], cSettings: [.headerSearchPath("web")]),
         .systemLibrary(name: "CLinuxFiles"),
+        .systemLibrary(name: "CLinuxEvents"),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CSnappy", providers: [.apt(["libsnappy-dev"])]),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
@@ -153,7 +154,7 @@ let package = Package(
             "Platform",
             [
                 "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging, bytes,
-                nioPosix, deque, "NameResolution",
+                nioPosix, deque, "NameResolution", "CLinuxEvents",
             ]),
         module(
             "ClientListeners",
@@ -333,7 +334,7 @@ let package = Package(
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
     "Base": ["Environment", "DisplayText"],
-    "Base/C": ["CChecksums", "CExpat", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
+    "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],

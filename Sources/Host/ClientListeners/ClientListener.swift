@@ -59,9 +59,10 @@ package final class ClientListener: Sendable {
             connections: connections)
         // With TLS, keep the socket's buffer small. The rest of a response waits unencrypted in `PacedOutput`.
         let socketBytesMax = configuration.security == nil ? max(1, limits.answerBytesMax) : 4 * PacedOutput.pieceBytes
+        let buffers = PooledChannel.Buffers(readBytesMin: 256, unsentBytesMax: socketBytesMax)
         // A new connection costs about 150 us of core time. This pause leaves the cores at least as much time for other work.
         let rest = TimeAmount.microseconds(500 / Int64(cores.coreCount))
-        let bootstrap = ServerBootstrap(group: cores.loops)
+        let bootstrap = ServerBootstrap(group: cores.pool.connector)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             // Accept one connection per loop iteration, so that a thousand clients connecting at once do not delay heartbeats.
@@ -74,17 +75,7 @@ package final class ClientListener: Sendable {
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
-            // NIO keeps `maxMessagesPerRead` read buffers per socket, at their last size: at most 1 MiB in total for a busy socket, and 256
-            // bytes for one that sends small requests.
-            .childChannelOption(.maxMessagesPerRead, value: 4)
-            .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 256, initial: 256, maximum: 256 << 10)
-            )
-            .childChannelOption(
-                .writeBufferWaterMark,
-                value: ChannelOptions.Types.WriteBufferWaterMark(low: max(1, socketBytesMax / 2), high: socketBytesMax)
-            )
-            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try acceptor.accept(channel) } }
+            .handOverSockets(to: { cores.nextLoop().adopt($0, buffers: buffers) { try acceptor.accept($0) } })
         do {
             let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
             return ClientListener(channel: channel)

@@ -18,8 +18,8 @@ struct ConnectionAcceptor: Sendable {
     /// Closes a connection whose rejection has been logged.
     private struct Refused: Error {}
 
-    /// Call it on the channel's loop. NIO closes the channel if it throws.
-    func accept(_ channel: any Channel) throws {
+    /// Call it on the channel's loop. The channel is closed if it throws.
+    func accept(_ channel: PooledChannel) throws {
         let peer = channel.remoteAddress
         guard let proxies = configuration.trustedProxies else { return try serve(channel, of: peer) }
         let peerBytes = peer?.ipAddress.flatMap { IPAddress($0) }?.bytes
@@ -47,7 +47,7 @@ struct ConnectionAcceptor: Sendable {
         try channel.pipeline.syncOperations.addHandler(reader)
     }
 
-    private func serve(_ channel: any Channel, of client: SocketAddress?) throws {
+    private func serve(_ channel: PooledChannel, of client: SocketAddress?) throws {
         let address = client?.ipAddress ?? "unknown"
         try admit(channel, of: address)
         channel.closeFuture.whenComplete { _ in registry.release(address, on: configuration.limit) }
@@ -67,8 +67,8 @@ struct ConnectionAcceptor: Sendable {
     }
 
     /// Counts the connection, or throws if it is over a limit.
-    private func admit(_ channel: any Channel, of address: String?) throws {
-        let admission = registry.admit(address, on: configuration.limit, filesFull: try OpenFiles.shortage(for: channel))
+    private func admit(_ channel: PooledChannel, of address: String?) throws {
+        let admission = registry.admit(address, on: configuration.limit, filesFull: OpenFiles.shortage(for: channel.socket))
         guard admission != .admitted else { return }
         coreConnections(of: channel).note(refused: admission)
         registry.note(rejected: admission, at: environment.clock.now)
@@ -79,7 +79,7 @@ struct ConnectionAcceptor: Sendable {
         throw Refused()
     }
 
-    private func coreConnections(of channel: any Channel) -> CoreConnections {
+    private func coreConnections(of channel: PooledChannel) -> CoreConnections {
         guard let core = cores.core(of: channel.eventLoop) else { violated("a connection must run on a core's event loop") }
         return connections(core)
     }

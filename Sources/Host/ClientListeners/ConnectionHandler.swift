@@ -89,14 +89,7 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     // MARK: ConnectionOutput
 
     /// With TLS this is read after the handshake. A session ticket sent after the client's Finished would make an old connection look new.
-    var timeSinceLastSend: Duration {
-        var time = Duration.zero
-        // On the socket's loop the future is already complete. It fails only for a closed socket, which has no more requests.
-        (context?.channel as? any SocketOptionProvider)?.getTCPInfo().assumeIsolated().whenSuccess {
-            time = .milliseconds($0.tcpi_last_data_sent)
-        }
-        return time
-    }
+    var timeSinceLastSend: Duration { (context?.channel as? PooledChannel)?.socket.timeSinceLastSend ?? .zero }
 
     func write(_ piece: WirePiece) {
         guard let context else { return }

@@ -21,7 +21,7 @@ struct ClientTLS: ConnectionSecurity {
         for case .tls(let options) in listeners.map(\.security) { policies[options.files, default: []].append(options.policy) }
         guard !policies.isEmpty else { return ([:], nil) }
         let contexts = try policies.map { try TLSContexts($0.key, $0.value) }
-        let queues = HandshakeQueues(cores.loops)
+        let queues = HandshakeQueues(cores.pool.cores)
         var made: [String: ClientTLS] = [:]
         for listener in listeners {
             guard case .tls(let options) = listener.security, let own = contexts.first(where: { $0.files == options.files }) else {

@@ -21,7 +21,8 @@ struct ClusterEntry {
     private static let retry: Duration = .milliseconds(20)
 
     /// Returns once this node belongs to a cluster and has stored that on disk. Waits for the other nodes without a timeout.
-    static func make(_ options: ServeOptions, disk: any Disk, environment: any NodeEnvironment, logger: Logger) async throws -> ClusterEntry
+    static func make(_ options: ServeOptions, disk: any Disk, loops: LoopPool, environment: any NodeEnvironment, logger: Logger)
+        async throws -> ClusterEntry
     {
         var random = environment.random(for: "cluster")
         // From a generator of its own: SCRAM uses the directory id as a secret.
@@ -50,7 +51,7 @@ struct ClusterEntry {
         configuration.limits = options.node.limits.peers
         configuration.features = PeerFeatures(known: options.node.features)
         let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
-        let mesh = PeerMesh(configuration, log: { level, message in environment.log(level, message) })
+        let mesh = PeerMesh(configuration, loops: loops, log: { level, message in environment.log(level, message) })
         let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
         try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
         if let known {

@@ -84,6 +84,7 @@ package struct Server {
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
         configuration.release = Release.version
+        configuration.backgroundWindow = .milliseconds(10)
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.processFilesMax = filesMax
         configuration.limits.metadata.isEphemeral = options.isEphemeral
@@ -98,7 +99,7 @@ package struct Server {
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {
             configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
-        let entry = try await ClusterEntry.make(options, disk: disk, environment: environment, logger: logger)
+        let entry = try await ClusterEntry.make(options, disk: disk, loops: cores.pool, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
         let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }

@@ -28,7 +28,7 @@ def processor_seconds(node: Node) -> dict[str, float]:
     for thread in pathlib.Path(f"/proc/{node.pid}/task").iterdir():
         used = int((thread / "schedstat").read_text().split()[0]) / 1e9
         seconds["node"] += used
-        if (thread / "comm").read_text().startswith(("NIO-ELT", "journal")):
+        if (thread / "comm").read_text().startswith(("loops-", "journal")):
             seconds["serving"] += used
     return seconds
 

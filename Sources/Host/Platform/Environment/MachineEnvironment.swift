@@ -42,7 +42,9 @@ package final class MachineEnvironment: NodeEnvironment {
         self.clock = clock
         self.seed = seed
         self.stop = stop
-        journalLane = ThreadLane(name: "journal")
+        let journalThread = ThreadLane(name: "journal")
+        // One sync then covers the turns of all cores.
+        journalLane = (cores as? EventLoopCores)?.pool.gathering(journalThread) ?? journalThread
         backgroundLane = AssistedLane(name: "background", threads: min(Self.checkpointThreadsMax, checkpointThreads))
         cleaningLane = ThreadLane(name: "cleaning")
         readLane = ParallelLane(name: "read", threads: 4)

@@ -1,7 +1,5 @@
 import Environment
 import Glibc
-package import NIOCore
-import NIOPosix
 
 /// The process's limit on open files and sockets.
 package enum OpenFiles {
@@ -23,11 +21,10 @@ package enum OpenFiles {
 
     /// Checks whether a client connection has taken a reserved descriptor.
     /// - Returns: the limit on open files if it has; nil otherwise.
-    package static func shortage(for connection: any Channel) throws -> Int? {
+    package static func shortage(for socket: ConnectedSocket) -> Int? {
         let limit = Int(clamping: limit().rlim_cur)
         // The kernel assigns the lowest free descriptor, so its number shows how many are in use.
-        let number = try connection.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 } ?? 0
-        return Int(number) >= unreserved(of: limit) ? limit : nil
+        return Int(socket.descriptor) >= unreserved(of: limit) ? limit : nil
     }
 
     private static let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)

@@ -1,7 +1,7 @@
 import Environment
 import Replication
 
-/// The frames that one core has sent since ``PeerMesh/holdFrames()``. Confined to that core's thread.
+/// The frames that one core has sent since ``PeerMesh/holdFrames()``. Confined to the thread that runs its turn.
 final class HeldFrames {
     /// A frame stops taking further notes at this count, so that it stays small.
     private static let notesMax = 64

@@ -72,23 +72,34 @@ extension PeerHub {
     // MARK: Connecting
 
     private func dial(_ dialled: PeerSocket.Dialled) {
-        let (address, limits, secure) = (dialled.address, limits, secure)
-        ClientBootstrap(group: loop)
-            .connectTimeout(.nanoseconds(limits.connectMax.nanosecondsSaturating))
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try PeerSocket.prepare(channel, limits)
-                    try secure?(channel, false, address.node)
+        let (limits, loop, hub) = (limits, loop, NIOLoopBound(self, eventLoop: loop))
+        let bootstrap = { @Sendable [connector] in
+            ClientBootstrap(group: connector)
+                .connectTimeout(.nanoseconds(limits.connectMax.nanosecondsSaturating))
+                .channelOption(.autoRead, value: false)
+                .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try PeerSocket.prepare(channel, limits) } }
+        }
+        connector.execute { [connector] in
+            bootstrap().connect(resolving: dialled.address.host, port: dialled.address.port, on: connector).whenComplete { result in
+                do {
+                    let channel = try result.get()
+                    defer { channel.close(promise: nil) }
+                    loop.adopt(try ConnectedSocket(of: channel), buffers: PeerSocket.buffers(limits)) { hub.value.connected($0, dialled) }
+                } catch {
+                    loop.execute { hub.value.failed(dialled, error) }
                 }
             }
-            .connect(resolving: address.host, port: address.port, on: loop)
-            .assumeIsolated()
-            .whenComplete { result in
-                switch result {
-                case .success(let channel): self.add(channel, dialled)
-                case .failure(let error): self.failed(dialled, error)
-                }
-            }
+        }
+    }
+
+    private func connected(_ channel: any Channel, _ dialled: PeerSocket.Dialled) {
+        do {
+            try secure?(channel, false, dialled.address.node)
+            add(channel, dialled)
+        } catch {
+            channel.close(promise: nil)
+            failed(dialled, error)
+        }
     }
 
     /// Handles an incoming connection.

@@ -5,7 +5,7 @@ import NIOPosix
 import PeerProtocol
 import Replication
 
-/// Manages all connections to the other nodes. Confined to its event loop, which has a dedicated thread.
+/// Manages all connections to the other nodes. Confined to its event loop.
 final class PeerHub {
     typealias Log = @Sendable (LogLevel, String) -> Void
 
@@ -17,12 +17,13 @@ final class PeerHub {
         var failedDials = 0
     }
 
-    let loop: any EventLoop
+    let loop: PooledLoop
+    let connector: any EventLoop
     let limits: PeerLimits
     let versions: ClosedRange<Int16>
     let secure: PeerMesh.Secure?
     let objection: (@Sendable (NodeID, any Channel) -> String?)?
-    /// Shared by all sockets, because they all write on this thread.
+    /// Shared by all sockets, because they all write on this loop.
     var writer = WireWriter()
     let outbox: PeerOutbox
     private let say: Log
@@ -40,12 +41,12 @@ final class PeerHub {
     var nextSocket = 0
 
     init(
-        as own: PeerIntroduction, events: any PeerEvents, configuration: PeerMesh.Configuration, outbox: PeerOutbox, loop: any EventLoop,
+        as own: PeerIntroduction, events: any PeerEvents, configuration: PeerMesh.Configuration, outbox: PeerOutbox, loops: LoopPool,
         clock: any Environment.Clock, log: @escaping Log
     ) {
         self.own = own
         self.events = events
-        self.loop = loop
+        (loop, connector) = (loops.peers, loops.connector)
         self.outbox = outbox
         self.clock = clock
         limits = configuration.limits

@@ -5,7 +5,7 @@ package import PeerProtocol
 package import Replication
 import Synchronization
 
-/// The connections between this node and its peers: one for each peer and lane, all on one dedicated thread.
+/// The connections between this node and its peers: one for each peer and lane, all on one event loop.
 ///
 /// Create it first, pass it to the node as its ``PeerLinks``, then call ``start(as:events:)``. It dials every peer whose address it knows,
 /// and retries while the peer is down. It also accepts connections from nodes whose address it does not know. Frames sent to a disconnected
@@ -44,22 +44,20 @@ package final class PeerMesh: PeerLinks {
 
     private let configuration: Configuration
     private let log: @Sendable (LogLevel, String) -> Void
-    private let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private let loop: any EventLoop
+    private let loops: LoopPool
+    private let loop: PooledLoop
     private let outbox: PeerOutbox
     /// Nil before the start.
     private let hub: NIOLoopBoundBox<PeerHub?>
-    /// Held while work is posted, so that none is posted to a loop that has shut down.
-    private let isStopped = Mutex(false)
     /// Each thread sees only its own value.
     private nonisolated(unsafe) let held = ThreadSpecificVariable<HeldFrames>()
     private let listener = Mutex<(any Channel)?>(nil)
 
-    package init(_ configuration: Configuration, log: @escaping @Sendable (LogLevel, String) -> Void) {
+    package init(_ configuration: Configuration, loops: LoopPool, log: @escaping @Sendable (LogLevel, String) -> Void) {
         self.configuration = configuration
         self.log = log
         outbox = PeerOutbox(configuration.limits)
-        loop = threads.next()
+        (self.loops, loop) = (loops, loops.peers)
         hub = NIOLoopBoundBox.makeBoxSendingValue(nil, eventLoop: loop)
     }
 
@@ -71,22 +69,24 @@ package final class PeerMesh: PeerLinks {
     /// - Throws: ``ListenError``. After that, only ``stop()`` may be called.
     package func start(as own: PeerIntroduction, events: any PeerEvents) async throws {
         let (configuration, outbox, hub, loop, log) = (configuration, outbox, hub, loop, log)
-        try await loop.submit {
+        try await loop.submit { [loops] in
             hub.value = PeerHub(
-                as: own, events: events, configuration: configuration, outbox: outbox, loop: loop, clock: MachineClock(), log: log)
+                as: own, events: events, configuration: configuration, outbox: outbox, loops: loops, clock: MachineClock(), log: log)
         }.get()
-        let bootstrap = ServerBootstrap(group: loop)
+        let bootstrap = ServerBootstrap(group: loops.connector)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptPause { log(.error, "peer listener: \($0)") })
                 }
             }
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try PeerSocket.prepare(channel, configuration.limits)
+            .handOverSockets { channel in
+                try PeerSocket.prepare(channel, configuration.limits)
+            } to: { socket in
+                loop.adopt(socket, buffers: PeerSocket.buffers(configuration.limits)) { channel in
+                    guard let hub = hub.value else { return channel.close(promise: nil) }
                     try configuration.secure?(channel, true, nil)
-                    hub.value?.accepted(channel)
+                    hub.accepted(channel)
                 }
             }
         do {
@@ -133,7 +133,7 @@ package final class PeerMesh: PeerLinks {
         if wake { post { $0.sendQueued() } }
     }
 
-    /// - Returns: whether the caller must wake the hub's thread.
+    /// - Returns: whether the caller must wake the hub's loop.
     private func queue(_ frame: PeerFrame, to node: NodeID) -> Bool {
         switch outbox.add(frame, to: node) {
         case .queued(let wake): return wake
@@ -151,19 +151,9 @@ package final class PeerMesh: PeerLinks {
 
     /// Closes all connections, which the peers notice immediately. No event is delivered afterwards, and later frames are dropped.
     package func stop() async throws {
-        isStopped.withLock { $0 = true }
-        try await loop.submit { [hub] in
-            hub.value?.end()
-            hub.value = nil
-        }.get()
-        // Closes the listener too.
-        try await threads.shutdownGracefully()
+        if let listener = listener.withLock({ $0 }), listener.isActive { try await listener.close() }
+        try await loop.submit { [hub] in hub.value.take()?.end() }.get()
     }
 
-    private func post(_ work: @escaping @Sendable (PeerHub) -> Void) {
-        isStopped.withLock { isStopped in
-            guard !isStopped else { return }
-            loop.execute { [hub] in if let hub = hub.value { work(hub) } }
-        }
-    }
+    private func post(_ work: @escaping @Sendable (PeerHub) -> Void) { loop.execute { [hub] in if let hub = hub.value { work(hub) } } }
 }

@@ -11,7 +11,7 @@ final class PeerOutbox: Sendable {
 
     /// The result of adding a frame.
     enum Outcome {
-        /// The frame is queued. If `wake` is true, the caller must wake the hub's thread.
+        /// The frame is queued. If `wake` is true, the caller must wake the hub's loop.
         case queued(wake: Bool)
         /// The frame was dropped, because there is no connection.
         case noConnection

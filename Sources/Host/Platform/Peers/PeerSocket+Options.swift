@@ -17,10 +17,9 @@ extension PeerSocket {
         try options.setOption(.socketOption(.so_keepalive), value: 1)
         try set(TCP_KEEPIDLE, max(1, milliseconds / 1000))
         try set(TCP_KEEPINTVL, 1)
-        // Few buffers, large ones for a busy socket: see `ClientListener`.
-        try options.setOption(.maxMessagesPerRead, value: 4)
-        try options.setOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 4096, maximum: 256 << 10))
-        let high = max(1, limits.socketBytesMax)
-        try options.setOption(.writeBufferWaterMark, value: ChannelOptions.Types.WriteBufferWaterMark(low: max(1, high / 2), high: high))
+    }
+
+    static func buffers(_ limits: PeerLimits) -> PooledChannel.Buffers {
+        PooledChannel.Buffers(readBytesMin: 4096, unsentBytesMax: max(1, limits.socketBytesMax))
     }
 }

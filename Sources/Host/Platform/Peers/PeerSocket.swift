@@ -5,7 +5,7 @@ import NetworkErrors
 import PeerProtocol
 import Replication
 
-/// One connection to a peer. It encodes and decodes messages, and leaves all decisions to ``PeerHub``. Confined to the hub's thread.
+/// One connection to a peer. It encodes and decodes messages, and leaves all decisions to ``PeerHub``. Confined to the hub's loop.
 final class PeerSocket: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer

@@ -63,8 +63,10 @@ protocol HandshakeStep: AnyObject {
 public struct HandshakeQueues: Sendable {
     private let queues: [ObjectIdentifier: HandshakeQueue]
 
-    public init(_ loops: any EventLoopGroup) {
-        queues = Dictionary(uniqueKeysWithValues: loops.makeIterator().map { (ObjectIdentifier($0), HandshakeQueue(loop: $0)) })
+    public init(_ loops: any EventLoopGroup) { self.init(Array(loops.makeIterator())) }
+
+    package init(_ loops: [any EventLoop]) {
+        queues = Dictionary(uniqueKeysWithValues: loops.map { (ObjectIdentifier($0), HandshakeQueue(loop: $0)) })
     }
 
     /// Nil for a loop of another group.

@@ -148,7 +148,7 @@ extension OwnKey {
         case .cores:
             About(
                 "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256",
-                "The number of event loops, each with its own thread.")
+                "The number of event loops. They share one thread until it is busy.")
         case .leaderReturnDelay:
             About(
                 "milliseconds", "0", allowed: "0 to 3600000",

@@ -34,8 +34,8 @@ import Testing
         let seconds = (ContinuousClock.now - start) / .seconds(1)
         let work = (Self.processNanoseconds() - startOfWork) / Int(count)
         print("frames of \(bytes) bytes on the \(lane) lane: \(Int(Double(count) / seconds)) a second, \(work) ns of CPU each, both ends")
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     private static func processNanoseconds() -> Int {
@@ -54,7 +54,7 @@ import Testing
         first.say(1..<2, to: second.node)
         try await first.wait(for: "the last answer") { $0.numbers.values.first?.last == 2 * rounds }
         print("there and back: \((ContinuousClock.now - start) / Int(rounds))")
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 }

@@ -24,7 +24,7 @@ import Testing
             try await peer.wait(for: "what all say") { $0.numbers.values.reduce(0) { $0 + $1.count } == 40 }
             #expect(peer.now { $0.disconnected } == [])
         }
-        for peer in all { try await peer.mesh.stop() }
+        for peer in all { try await peer.stop() }
     }
 
     @Test func theForwardingLaneConnectsAtItsFeatureLevel() async throws {
@@ -40,7 +40,7 @@ import Testing
             return !heard.numbers.isEmpty
         }
         #expect(second.numbers(from: first.node, .forwarding).first == 1)
-        for peer in [first, second] { try await peer.mesh.stop() }
+        for peer in [first, second] { try await peer.stop() }
     }
 
     @Test func aVoteOvertakesTheForwardedBytesThatWereQueuedBeforeIt() async throws {
@@ -65,7 +65,7 @@ import Testing
         try await second.wait(for: "all frames") { $0.bytes == 8 << 20 && $0.numbers["1 control"] == [0] }
         // The receiver reads 1 MiB from a connection at a time, and may begin twice with the other one.
         #expect(second.now { $0.bytesBeforeControl } <= 2 << 20)
-        for peer in [first, second] { try await peer.mesh.stop() }
+        for peer in [first, second] { try await peer.stop() }
     }
 
     /// Each frame fills the socket's buffer, so NIO asks for the next one from within its flush.
@@ -98,7 +98,7 @@ import Testing
         try await second.wait(for: "all frames") { $0.bytes == 65_000 }
         let written = sizes.withLock { $0 }
         #expect(written.firstIndex { $0 < 8000 } == 1)
-        for peer in [first, second] { try await peer.mesh.stop() }
+        for peer in [first, second] { try await peer.stop() }
     }
 
     @Test func heldFramesLeaveInOrderWhenTheyAreReleased() async throws {
@@ -111,7 +111,7 @@ import Testing
         first.mesh.releaseFrames()
         first.say(200..<201, to: second.node)
         try await second.wait(for: "all notes") { $0.numbers["1 control"] == Array(0..<201) }
-        for peer in [first, second] { try await peer.mesh.stop() }
+        for peer in [first, second] { try await peer.stop() }
     }
 
     /// The cores outlive the mesh. A queued frame would post a task to its loop, which has shut down.
@@ -119,10 +119,10 @@ import Testing
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])
         try await first.wait(for: "the other") { $0.connected.count == 1 }
-        try await first.mesh.stop()
+        try await first.stop()
         for lane in PeerFrame.Lane.allCases { first.say(0..<1, lane, bytes: 100, to: second.node) }
         #expect(first.mesh.bytesQueued == 0)
-        try await second.mesh.stop()
+        try await second.stop()
     }
 
     @Test func framesOfALaneArriveInOrderWhateverTheirSize() async throws {
@@ -141,8 +141,8 @@ import Testing
             try await to.wait(for: "all frames") { heard in heard.numbers.values.reduce(0) { $0 + $1.count } == 10_000 }
             for lane in [PeerFrame.Lane.control, .bulk] { #expect(to.numbers(from: from.node, lane) == Array(0..<5000), "\(lane)") }
         }
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     /// Only one of them knows where the other is; either of them may be the one that restarts.
@@ -158,7 +158,7 @@ import Testing
             let (stays, goes) = lowerRestarts ? (upper, lower) : (lower, upper)
             let port = goes.mesh.port
             let gone = stays.now { $0.disconnected.count }
-            try await goes.mesh.stop()
+            try await goes.stop()
             try await stays.wait(for: "the end") { $0.disconnected.count == gone + 1 }
             let dials = lowerRestarts == lowerDials
             let back = try await TestPeer(goes.node.rawValue, directory: directory, port: port, peers: dials ? [stays.address] : [])
@@ -167,8 +167,8 @@ import Testing
         try await lower.wait(for: "the upper") { $0.connected.last == upper.introduction.voter }
         lower.say(0..<1, to: upper.node)
         try await upper.wait(for: "a word") { $0.numbers == ["1 control": [0]] }
-        try await lower.mesh.stop()
-        try await upper.mesh.stop()
+        try await lower.stop()
+        try await upper.stop()
     }
 
     @Test func aChangedIntroductionReachesAllPeers() async throws {
@@ -183,7 +183,7 @@ import Testing
         // Who comes later hears nothing else.
         let third = try await TestPeer(3, peers: [first.address])
         try await third.wait(for: "the first") { $0.introduced == [news] }
-        for peer in [first, second, third] { try await peer.mesh.stop() }
+        for peer in [first, second, third] { try await peer.stop() }
     }
 
     @Test func nodesOfTwoReleasesSpeakTheOlderVersion() async throws {
@@ -192,8 +192,8 @@ import Testing
         try await first.wait(for: "the other") { $0.connected.count == 1 }
         first.say(0..<1, to: second.node)
         try await second.wait(for: "a word") { $0.numbers.count == 1 }
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     @Test func aForgottenNodeIsDialledNoMore() async throws {
@@ -205,8 +205,8 @@ import Testing
         try await second.wait(for: "the end") { $0.disconnected.count == 1 }
         second.mesh.connect(to: first.address)
         try await second.wait(for: "the other again") { $0.connected.count == 2 }
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     /// The place where TLS will stand.
@@ -223,7 +223,7 @@ import Testing
         try await second.wait(for: "all words") { $0.numbers["1 control"] == Array(0..<100) }
         try await open.wait(for: "its refusal") { $0.logs.contains { $0.contains("node 1") } }
         #expect(open.now { $0.introduced.isEmpty })
-        for peer in [first, second, open] { try await peer.mesh.stop() }
+        for peer in [first, second, open] { try await peer.stop() }
     }
 
     /// Turns all bits over, both ways.

@@ -19,8 +19,8 @@ import Testing
         // Each of them says why, once for many attempts.
         for peer in [first, second] { try await peer.wait(for: text) { $0.logs.contains { $0.contains(text) } } }
         #expect(first.now { $0.introduced.isEmpty } && second.now { $0.introduced.isEmpty })
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     @Test func anotherClusterIsRefused() async throws {
@@ -41,17 +41,17 @@ import Testing
                 heard.logs.contains { $0.contains("the cluster has feature level 2, but node 2 supports level 1: upgrade it") }
             }
         }
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     @Test func aMachineWhereNobodyListensSaysSo() async throws {
         let gone = try await TestPeer(1)
         let address = gone.address
-        try await gone.mesh.stop()
+        try await gone.stop()
         let second = try await TestPeer(2, peers: [address])
         try await second.wait(for: "the refusal") { $0.refusals[NodeID(1)] == true }
-        try await second.mesh.stop()
+        try await second.stop()
     }
 
     @Test func aNonPeerIsClosedAndTheOthersContinue() async throws {
@@ -85,8 +85,8 @@ import Testing
         try await second.wait(for: "a word") { $0.numbers.count == 1 }
         #expect(first.now { $0.disconnected } == [])
         #expect(first.now { $0.logs.count } < 20, "the log tells of few of them")
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     /// It greets, and then reads nothing more.
@@ -105,8 +105,8 @@ import Testing
         try await second.wait(for: "all words") { $0.numbers["1 control"]?.count == 2000 }
         #expect((1...11).contains(first.now { $0.logs.count { $0.contains("frames dropped") } }), "told, though not for each")
         withExtendedLifetime(client) {}
-        try await first.mesh.stop()
-        try await second.mesh.stop()
+        try await first.stop()
+        try await second.stop()
     }
 
     /// The system closes the sockets of a process that is killed: nobody waits for a time-out.
@@ -121,7 +121,7 @@ import Testing
             client = nil
             try await first.wait(for: "its end") { $0.disconnected.count == count }
         }
-        try await first.mesh.stop()
+        try await first.stop()
     }
 
     @Test func aSilentConnectionIsClosed() async throws {
@@ -136,7 +136,7 @@ import Testing
             return try clients.reversed().count { try $0.answer() != nil }
         }
         #expect(open == 0)
-        try await first.mesh.stop()
+        try await first.stop()
     }
 
     /// A connection of node 9 that has greeted.

@@ -34,6 +34,7 @@ final class TestPeer: PeerEvents {
     /// A smaller number is answered by the next.
     private let answersBelow: UInt64
     private let heard: Heards
+    private let loops = LoopPool(cores: 1, processors: 1)
 
     /// Shared with the log, which exists before the node.
     private final class Heards: Sendable {
@@ -50,8 +51,13 @@ final class TestPeer: PeerEvents {
         let heard = Heards()
         self.heard = heard
         self.answersBelow = answersBelow
-        mesh = PeerMesh(configuration) { _, text in heard.value.withLock { $0.logs.append(text) } }
+        mesh = PeerMesh(configuration, loops: loops) { _, text in heard.value.withLock { $0.logs.append(text) } }
         try await mesh.start(as: introduction, events: self)
+    }
+
+    func stop() async throws {
+        try await mesh.stop()
+        try await loops.shutdown()
     }
 
     var node: NodeID { introduction.voter.node }

@@ -1,0 +1,78 @@
+import CLinuxEvents
+import Environment
+import Glibc
+import NIOCore
+
+/// A change in the readiness of a socket. Each change is reported once (edge-triggered).
+struct SocketEvent {
+    /// The socket's number within its loop.
+    var socket: UInt64
+    var isReadable: Bool
+    var isWritable: Bool
+    /// The other end has closed or reset the connection.
+    var hasEnded: Bool
+}
+
+/// Waits for the sockets of all loops, for one deadline, and for wake-ups, with one epoll instance. Thread-safe.
+final class Poller: Sendable {
+    /// More events wait for the next call, so that the first clients of a burst get their responses before the last are read.
+    private static let eventsMax = 64
+    private static let socketBits: UInt64 = 48
+    private static let noSocket = UInt64.max
+
+    private let epoll = epoll_create1(Int32(EPOLL_CLOEXEC))
+    // Edge-triggered, so neither of these has to be read.
+    private let bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
+    private let alarm = timerfd_create(CLOCK_MONOTONIC, Int32(TFD_CLOEXEC | TFD_NONBLOCK))
+
+    init() {
+        for descriptor in [bell, alarm] {
+            let status = add(descriptor, events: EPOLLIN.rawValue, key: Self.noSocket)
+            invariant(status == 0, "the system must provide epoll, eventfd and timerfd (errno \(errno))")
+        }
+    }
+
+    deinit { for descriptor in [epoll, bell, alarm] { close(descriptor) } }
+
+    /// Reports the socket's events until it is closed, beginning with its current state.
+    func watch(_ descriptor: Int32, as socket: UInt64, of loop: Int) throws(IOError) {
+        let events = EPOLLIN.rawValue | EPOLLOUT.rawValue | EPOLLRDHUP.rawValue
+        guard add(descriptor, events: events, key: UInt64(loop) << Self.socketBits | socket) == 0 else {
+            throw IOError(errnoCode: errno, reason: "epoll_ctl")
+        }
+    }
+
+    /// Ends the current or the next wait.
+    func wake() { eventfd_write(bell, 1) }
+
+    /// Ends a wait at the deadline. Replaces the previous deadline.
+    func wake(at deadline: NIODeadline) {
+        let (seconds, nanoseconds) = max(1, Int(clamping: deadline.uptimeNanoseconds)).quotientAndRemainder(dividingBy: 1_000_000_000)
+        var time = itimerspec(it_interval: timespec(), it_value: timespec(tv_sec: seconds, tv_nsec: nanoseconds))
+        let status = timerfd_settime(alarm, Int32(TFD_TIMER_ABSTIME), &time, nil)
+        invariant(status == 0, "the system must set a timer (errno \(errno))")
+    }
+
+    /// - Parameter waits: sleep until something happens.
+    func poll(waits: Bool, into found: inout [(loop: Int, event: SocketEvent)]) {
+        withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: Self.eventsMax) { events in
+            guard let base = events.baseAddress else { return }
+            let count = epoll_wait(epoll, base, Int32(Self.eventsMax), waits ? -1 : 0)
+            invariant(count >= 0 || errno == EINTR, "waiting for sockets must not fail (errno \(errno))")
+            for index in 0..<max(0, Int(count)) {
+                let (key, flags) = (base[index].data.u64, base[index].events)
+                guard key != Self.noSocket else { continue }
+                let event = SocketEvent(
+                    socket: key & (1 << Self.socketBits - 1), isReadable: flags & EPOLLIN.rawValue != 0,
+                    isWritable: flags & EPOLLOUT.rawValue != 0,
+                    hasEnded: flags & (EPOLLRDHUP.rawValue | EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0)
+                found.append((Int(key >> Self.socketBits), event))
+            }
+        }
+    }
+
+    private func add(_ descriptor: Int32, events: UInt32, key: UInt64) -> Int32 {
+        var event = epoll_event(events: events | EPOLLET.rawValue, data: epoll_data_t(u64: key))
+        return epoll_ctl(epoll, EPOLL_CTL_ADD, descriptor, &event)
+    }
+}
