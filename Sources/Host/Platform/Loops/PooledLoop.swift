@@ -83,7 +83,8 @@ package final class PooledLoop: EventLoop {
         let timer = setTimer(at: deadline) { isDue in
             promise.assumeIsolated().completeWith(isDue ? Result(catching: task) : .failure(EventLoopError.shutdown))
         }
-        return Scheduled(promise: promise) { [scheduler] in scheduler.cancel(timer) }
+        // Weak, because a handler keeps the result, and the timer's task keeps the handler.
+        return Scheduled(promise: promise) { [scheduler, weak timer] in if let timer { scheduler.cancel(timer) } }
     }
 
     @discardableResult
