@@ -1,6 +1,7 @@
 import Environment
 import Glibc
 package import NIOCore
+import NetworkErrors
 import Synchronization
 
 /// A NIO channel for a connected socket on a ``PooledLoop``. NIO's own channels cannot change their thread.
@@ -113,7 +114,12 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     }
 
     private func receive() {
-        guard canRead, !isReadScheduled else { return }
+        if canRead, !isReadScheduled { readSome() }
+        // All at once: a response that cannot be sent closes the channel, and would drop the remaining requests.
+        while hasPeerEnded, canRead { readSome() }
+    }
+
+    private func readSome() {
         wantsBytes = false
         let pipeline = pipeline.syncOperations
         var failure: (any Error)?
@@ -122,11 +128,14 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
                 if let bytes = try readOnce() { pipeline.fireChannelRead(NIOAny(bytes)) }
             }
         } catch {
-            if error is IOError { pipeline.fireErrorCaught(error) }
             failure = error
         }
+        // Before the error, because the TLS handler passes on its bytes only now.
         if isActive { pipeline.fireChannelReadComplete() }
-        if let failure { return close0(error: failure, mode: .all, promise: nil) }
+        if let failure {
+            if isActive, failure is IOError { pipeline.fireErrorCaught(failure) }
+            return close0(error: failure, mode: .all, promise: nil)
+        }
         if isActive, autoRead, !wantsBytes { pipeline.read() }
         scheduleRead()
     }
@@ -192,9 +201,10 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         isSending = false
     }
 
-    /// The other end may have sent the reason, such as a TLS alert, before it reset the connection.
+    /// The other end may have sent requests or a TLS alert before it reset the connection.
     private func end(afterFailedSend error: any Error) {
         mayHaveBytes = true
+        if NetworkErrorText.isDisconnect(error) { hasPeerEnded = true }
         receive()
         if isActive { fail(error) }
     }
