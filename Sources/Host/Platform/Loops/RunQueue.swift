@@ -22,6 +22,7 @@ struct RunQueue {
     private var slots: [Slot]
     private var ready: Deque<Int> = []
     private var gathering: Deque<Int> = []
+    private var wasLastGathering = false
 
     /// - Parameter gathers: for each loop, whether its tasks wait until the other loops have nothing to do. Such a loop passes on what the
     ///   others have produced, and then needs one system call for all of them.
@@ -39,13 +40,17 @@ struct RunQueue {
         schedule(loop)
     }
 
-    /// Lets the gathering loops run next, so that busy loops cannot starve them.
-    mutating func endGathering() { while let loop = gathering.popLast() { ready.prepend(loop) } }
+    /// Lets the gathering loops run next, so that busy loops cannot starve them. If one has just run, another loop goes first.
+    mutating func endGathering() {
+        let place = wasLastGathering && !ready.isEmpty ? 1 : 0
+        while let loop = gathering.popLast() { ready.insert(loop, at: place) }
+    }
 
     /// Takes the next loop, until ``finish(_:)``.
     /// - Parameter work: must be empty, and gets the loop's work.
     mutating func take(_ work: inout LoopWork) -> Int? {
         guard let loop = ready.popFirst() ?? gathering.popFirst() else { return nil }
+        wasLastGathering = slots[loop].gathers
         swap(&work, &slots[loop].work)
         return loop
     }

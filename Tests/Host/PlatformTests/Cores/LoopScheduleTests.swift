@@ -88,6 +88,21 @@ import Testing
         }
     }
 
+    @Test func aBusyGatheringLoopAndBusyCoresTakeTurns() throws {
+        var queue = RunQueue(gathers: [false, false, true])
+        var order: [Int] = []
+        for _ in 0..<6 {
+            for loop in 0...2 { queue.add(LoopWork.Job {}, to: loop) }
+            queue.endGathering()
+            var work = LoopWork()
+            let taken = queue.take(&work)
+            let loop = try #require(taken)
+            queue.finish(loop)
+            order.append(loop)
+        }
+        #expect(order == [2, 0, 2, 1, 2, 0])
+    }
+
     @Test func busyThreadsDoubleUpToTheProcessorsAndShrinkAfterAWhile() {
         var demand = ThreadDemand(threadsMax: 6)
         let threads = [0.7, 0.95, 1.9, 3.8, 6, 1, 1, 1, 0.7, 0.3, 0.3, 0.3].map { processors in
