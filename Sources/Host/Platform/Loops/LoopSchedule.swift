@@ -77,6 +77,8 @@ struct LoopSchedule {
         while let timer = timers.take(dueAt: now) { queue.add(LoopWork.Job { timer.run(isDue: true) }, to: timer.loop) }
     }
 
+    var hasLongRun: Bool { runs.contains { $0?.isLong == true } }
+
     /// Stops counting the threads that are in a long run, so that others take over the remaining loops.
     mutating func replaceLongRuns(at now: NIODeadline) {
         for thread in runs.indices {

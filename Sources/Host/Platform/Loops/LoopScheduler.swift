@@ -65,13 +65,17 @@ final class LoopScheduler: Sendable {
         var demand = ThreadDemand(threadsMax: threadsMax)
         var last = (time: NIODeadline.now(), cpu: cpuNanoseconds, rests: 0)
         var (interval, rests, isStopping) = (LoopSchedule.longRun, 0, false)
+        var hadLongRun = false
         while !isStopping {
             usleep(UInt32(interval.nanoseconds / 1000))
             let now = NIODeadline.now()
             change { schedule in
                 schedule.replaceLongRuns(at: now)
                 (rests, isStopping) = (schedule.rests, schedule.isStopping)
+                if schedule.hasLongRun { hadLongRun = true }
             }
+            // A stalled disk blocks one core after another, and uses no CPU time.
+            if hadLongRun { interval = LoopSchedule.longRun }
             guard now >= last.time + Self.sampleInterval else { continue }
             let cpu = cpuNanoseconds
             let processors = Double(cpu - last.cpu) / Double((now - last.time).nanoseconds)
@@ -79,7 +83,8 @@ final class LoopScheduler: Sendable {
                 demand.sample(processors: processors, hasBacklog: rests == last.rests && !schedule.queue.isEmpty)
                 schedule.threadsWanted = demand.threads
             }
-            interval = processors < Self.idleShare ? Self.idleInterval : LoopSchedule.longRun
+            interval = processors < Self.idleShare && !hadLongRun ? Self.idleInterval : LoopSchedule.longRun
+            hadLongRun = false
             last = (now, cpu, rests)
         }
     }
