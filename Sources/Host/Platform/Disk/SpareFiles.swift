@@ -9,7 +9,7 @@ import Synchronization
 final class SpareFiles: Sendable {
     private struct State {
         var files: [PosixDescriptor] = []
-        var isRefilling = false
+        var isRefillQueued = false
         var isSupported = true
     }
 
@@ -26,9 +26,10 @@ final class SpareFiles: Sendable {
     /// Gives the name to a spare file, if there is one and the name is free.
     func link(to path: String, below root: PosixDescriptor) {
         let (file, refills) = state.withLock { state in
-            let refills = state.isSupported && !state.isRefilling && state.files.count <= wanted / 2
-            if refills { state.isRefilling = true }
-            return (state.files.popLast(), refills)
+            let file = state.files.popLast()
+            let refills = state.isSupported && !state.isRefillQueued && state.files.count <= wanted / 2
+            if refills { state.isRefillQueued = true }
+            return (file, refills)
         }
         if refills { Self.lane.run { self.refill(below: root) } }
         guard let file else { return }
@@ -40,7 +41,7 @@ final class SpareFiles: Sendable {
     }
 
     private func refill(below root: PosixDescriptor) {
-        defer { state.withLock { $0.isRefilling = false } }
+        state.withLock { $0.isRefillQueued = false }
         while count < wanted, let file = PosixDescriptor.openLinkable(below: root.number) { state.withLock { $0.files.append(file) } }
     }
 }
