@@ -9,7 +9,9 @@ import Testing
         #expect(times.undelivered == 1000)
         times.noteRead(upTo: 1000, in: 0, at: 1_000_000_000)
         let summary = LatencySummary(times.latencies)
-        #expect(times.undelivered == 0 && summary.count == 1000 && summary.max == 1000 && abs(summary.p50 - 500) < 20)
+        #expect(times.undelivered == 0 && summary.count == 1000)
+        #expect(summary.max == 1000)
+        #expect(abs(summary.p50 - 500) < 20)
     }
 
     @Test func aRecordMayArriveBeforeItsAcknowledgementAndTheWarmUpDoesNotCount() {

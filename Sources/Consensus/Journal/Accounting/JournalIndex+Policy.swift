@@ -53,7 +53,7 @@ extension JournalIndex {
     }
 
     /// The groups to checkpoint if the journal exceeds its limits. Returns just enough to get back to three quarters of the limit, and at
-    /// most 256.
+    /// most ``checkpointsAtOnce(limits:)``.
     func checkpointWanted(limits: JournalLimits) -> [RaftGroupID] {
         let oldest = pinning(limits: limits)
         let wanted = oldest.isEmpty ? largest(limits: limits) : oldest
