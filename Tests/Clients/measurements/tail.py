@@ -9,7 +9,6 @@ import json
 import subprocess
 
 from harness.node import binary
-
 from measurements.speed import running, settle
 
 
