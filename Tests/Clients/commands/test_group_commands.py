@@ -196,6 +196,7 @@ def test_the_latency_of_every_record_is_measured(martlet) -> None:
     report = parsed(martlet, "bench", "latency", "--rate", "500", "--seconds", "1", "--warm-up", "0", "--topic", fresh("bench"))
     assert (report["records"], report["undeliveredRecords"], report["latencyMs"]["count"]) == (500, 0, 500)
     assert report["latencyMs"]["p50"] > 0
+    assert "has only 6 partitions" in martlet.martlet("bench", "latency", "--partitions", "7", "--topic", report["topic"], status=1)
 
 
 def test_groups_are_measured(martlet):

@@ -80,6 +80,10 @@ package struct LatencyBench: Sendable {
             ends[partition.index] = try await client.offset(of: .latest, in: options.topic, partition: partition.index)
         }
         await client.close()
+        guard ends.count == Int(options.partitions) else {
+            throw KafkaClientError.invalid(
+                "topic \(options.topic) has only \(ends.count) partitions: lower --partitions, or change --topic")
+        }
         let factory = try ProduceBench(produce, bootstrap: bootstrap).factory()
         let (meter, start, loop) = (try UseMeter(server: options.serverPID), NIODeadline.now(), group.next())
         let (produced, times, fetchError) = try await loop.flatSubmit { [ends] in
