@@ -60,8 +60,8 @@ package final class ClientListener: Sendable {
         // With TLS, keep the socket's buffer small. The rest of a response waits unencrypted in `PacedOutput`.
         let socketBytesMax = configuration.security == nil ? max(1, limits.answerBytesMax) : 4 * PacedOutput.pieceBytes
         let buffers = PooledChannel.Buffers(readBytesMin: 256, unsentBytesMax: socketBytesMax)
-        // A new connection costs about 150 us of core time. This pause leaves the cores at least as much time for other work.
-        let rest = TimeAmount.microseconds(500 / Int64(cores.coreCount))
+        // A new connection costs about 150 us of core time. This pause leaves time for other work, even if the cores share one thread.
+        let rest = TimeAmount.microseconds(500 / Int64(min(2, cores.coreCount)))
         let bootstrap = ServerBootstrap(group: cores.pool.connector)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)

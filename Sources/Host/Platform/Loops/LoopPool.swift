@@ -18,7 +18,7 @@ package final class LoopPool: Sendable {
     package init(cores count: Int, processors: Int) {
         let gathers = Array(repeating: false, count: count) + [true, true]
         // Even if all cores are blocked, a thread remains for the peers.
-        let scheduler = LoopScheduler(LoopSchedule(RunQueue(gathers: gathers), threads: count + 1))
+        let scheduler = LoopScheduler(LoopSchedule(RunQueue(gathers: gathers), threads: count + 1), poller: Poller(urgentLoop: count))
         let loops = gathers.indices.map { PooledLoop($0, scheduler: scheduler) }
         (self.scheduler, cores, peers, handOver) = (scheduler, Array(loops[..<count]), loops[count], loops[count + 1])
         threads = (0...count).map { number in

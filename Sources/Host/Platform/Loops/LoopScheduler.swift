@@ -10,13 +10,16 @@ final class LoopScheduler: Sendable {
     private static let idleInterval = TimeAmount.milliseconds(50)
     private static let idleShare = 0.05
 
-    let poller = Poller()
+    let poller: Poller
     private let schedule: Mutex<LoopSchedule>
     private let parking = Semaphore()
     /// The CPU clocks of the threads.
     private let clocks = Mutex<[clockid_t]>([])
 
-    init(_ schedule: LoopSchedule) { self.schedule = Mutex(schedule) }
+    init(_ schedule: LoopSchedule, poller: Poller) {
+        self.schedule = Mutex(schedule)
+        self.poller = poller
+    }
 
     var threadsWanted: Int { schedule.withLock { $0.threadsWanted } }
 

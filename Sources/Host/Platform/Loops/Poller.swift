@@ -13,7 +13,7 @@ struct SocketEvent {
     var hasEnded: Bool
 }
 
-/// Waits for the sockets of all loops, for one deadline, and for wake-ups, with one epoll instance. Thread-safe.
+/// Waits for the sockets of all loops, for one deadline, and for wake-ups. Thread-safe.
 final class Poller: Sendable {
     /// More events wait for the next call, so that the first clients of a burst get their responses before the last are read.
     private static let eventsMax = 64
@@ -21,24 +21,30 @@ final class Poller: Sendable {
     private static let noSocket = UInt64.max
 
     private let epoll = epoll_create1(Int32(EPOLL_CLOEXEC))
+    /// Has the sockets of the urgent loop a second time, so that their events need not queue behind a burst of others.
+    private let urgentEpoll = epoll_create1(Int32(EPOLL_CLOEXEC))
+    private let urgentLoop: Int
     // Edge-triggered, so neither of these has to be read.
     private let bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
     private let alarm = timerfd_create(CLOCK_MONOTONIC, Int32(TFD_CLOEXEC | TFD_NONBLOCK))
 
-    init() {
+    init(urgentLoop: Int) {
+        self.urgentLoop = urgentLoop
         for descriptor in [bell, alarm] {
-            let status = add(descriptor, events: EPOLLIN.rawValue, key: Self.noSocket)
+            let status = add(descriptor, to: epoll, events: EPOLLIN.rawValue, key: Self.noSocket)
             invariant(status == 0, "the system must provide epoll, eventfd and timerfd (errno \(errno))")
         }
     }
 
-    deinit { for descriptor in [epoll, bell, alarm] { close(descriptor) } }
+    deinit { for descriptor in [epoll, urgentEpoll, bell, alarm] { close(descriptor) } }
 
     /// Reports the socket's events until it is closed, beginning with its current state.
     func watch(_ descriptor: Int32, as socket: UInt64, of loop: Int) throws(IOError) {
         let events = EPOLLIN.rawValue | EPOLLOUT.rawValue | EPOLLRDHUP.rawValue
-        guard add(descriptor, events: events, key: UInt64(loop) << Self.socketBits | socket) == 0 else {
-            throw IOError(errnoCode: errno, reason: "epoll_ctl")
+        for epoll in loop == urgentLoop ? [epoll, urgentEpoll] : [epoll] {
+            guard add(descriptor, to: epoll, events: events, key: UInt64(loop) << Self.socketBits | socket) == 0 else {
+                throw IOError(errnoCode: errno, reason: "epoll_ctl")
+            }
         }
     }
 
@@ -55,8 +61,12 @@ final class Poller: Sendable {
 
     /// - Parameter waits: sleep until something happens.
     func poll(waits: Bool, into found: inout [(loop: Int, event: SocketEvent)]) {
+        if poll(epoll, waits: waits, into: &found) == Self.eventsMax { _ = poll(urgentEpoll, waits: false, into: &found) }
+    }
+
+    private func poll(_ epoll: Int32, waits: Bool, into found: inout [(loop: Int, event: SocketEvent)]) -> Int {
         withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: Self.eventsMax) { events in
-            guard let base = events.baseAddress else { return }
+            guard let base = events.baseAddress else { return 0 }
             let count = epoll_wait(epoll, base, Int32(Self.eventsMax), waits ? -1 : 0)
             invariant(count >= 0 || errno == EINTR, "waiting for sockets must not fail (errno \(errno))")
             for index in 0..<max(0, Int(count)) {
@@ -68,10 +78,11 @@ final class Poller: Sendable {
                     hasEnded: flags & (EPOLLRDHUP.rawValue | EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0)
                 found.append((Int(key >> Self.socketBits), event))
             }
+            return Int(count)
         }
     }
 
-    private func add(_ descriptor: Int32, events: UInt32, key: UInt64) -> Int32 {
+    private func add(_ descriptor: Int32, to epoll: Int32, events: UInt32, key: UInt64) -> Int32 {
         var event = epoll_event(events: events | EPOLLET.rawValue, data: epoll_data_t(u64: key))
         return epoll_ctl(epoll, EPOLL_CTL_ADD, descriptor, &event)
     }
