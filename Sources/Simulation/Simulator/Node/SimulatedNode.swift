@@ -58,6 +58,12 @@ final class SimulatedNode {
         }
     }
 
+    /// When its last shortage of descriptors or inodes ends.
+    var shortageEnd: Int64?
+
+    /// Whether a response that arrives now may be from the time of a shortage.
+    func hadShortage(before now: Int64) -> Bool { shortageEnd.map { now < $0 + 5_000_000_000 } ?? false }
+
     init(_ index: Int, configuration: NodeConfiguration, clock: SimulatedClock, disk: SimulatedDisk, random: SeededRandom) {
         self.index = index
         self.configuration = configuration
@@ -101,6 +107,7 @@ final class SimulatedNode {
             key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, archive: world.archive, trace: world.trace,
             random: random.fork(), slowdown: slowdown)
         configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
+        configuration.servesRegistry = true
         let node = try Node(
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {

@@ -1,0 +1,76 @@
+"""Schemas survive what records survive, and the id of a lost schema is not given to another."""
+
+import shutil
+from collections.abc import Callable
+
+import pytest
+from confluent_kafka import KafkaError, Producer
+
+from harness.archive import archiving_node
+from harness.cluster import Cluster
+from harness.faulty_store import FaultyStore
+from harness.node import Node
+from harness.restore import CONFIG, TIERED, flush, restore, write
+from harness.schemas import REGISTRY, TOPIC, call, framed, record, register
+from harness.waiting import DEADLINE, until
+from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps(seconds=20)
+
+IMPATIENT = {**REGISTRY, "limits.schema-registry.wait-max-ms": "500"}
+
+
+def attempt(node: Node, field: str) -> dict:
+    return call(node, "POST", "/subjects/t-value/versions", {"schema": record(field)}, status=None)
+
+
+def ids(node: Node) -> list[int]:
+    """From the node's first successful response."""
+    (listed,) = until("the node lists schemas", lambda: [r for r in [call(node, "GET", "/schemas", status=None)] if isinstance(r, list)])
+    return [each["id"] for each in listed]
+
+
+def produce(node: Node, schema_id: int) -> int | None:
+    """The error code of one attempt."""
+    producer, errors = Producer({"bootstrap.servers": node.address, "retries": 0}), []
+    producer.produce("t", framed(schema_id, b"\2"), on_delivery=lambda error, _: errors.append(error))
+    assert producer.flush(DEADLINE) == 0
+    return errors[0] and errors[0].code()
+
+
+def test_a_restore_returns_the_schemas_and_skips_the_ids_of_those_that_were_not_archived(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    old = archiving_node(new_node, store.endpoint, {**CONFIG, **REGISTRY})
+    with Wire(old.host, old.port) as wire:
+        assert wire.create_topic("t", configs=TIERED) == 0
+    write(old, "t", [framed(register(old, "t-value", record("kept")), b"\2")])
+    flush(old)
+    lost = register(old, "t-value", record("lost"))
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, {**CONFIG, **IMPATIENT})
+    until("an early client is told of the restore", lambda: "archive restore" in attempt(new, "early")["message"])
+    restore(new)
+    assert until("a schema is registered", lambda: attempt(new, "new").get("id")) > lost
+    assert new.martlet("consume", "t") == '{"kept":1}\n'
+    until("the lost schema is not found", lambda: call(new, "GET", f"/schemas/ids/{lost}", status=None)["error_code"] == 40403)
+
+
+def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config=IMPATIENT)
+    first, second, third = cluster.nodes
+    lost = until("a schema is registered", lambda: attempt(first, "lost").get("id"))
+    first.martlet("topics", "reassign", TOPIC, "--replicas", "3", "--allow-lower-fault-tolerance")
+    until("only node 3 has the topic", lambda: not any(any((node.directory / "data/partitions").iterdir()) for node in (first, second)))
+    first.martlet("topics", "create", "t", "--config", "confluent.value.schema.validation=true")
+    assert [ids(node) for node in cluster.nodes] == [[lost]] * 3
+
+    third.kill()
+    assert call(second, "GET", f"/schemas/ids/{lost}")["schema"] == record("lost")
+    write(first, "t", [framed(lost, b"\2")])
+    until("an unknown id gets a retriable error", lambda: produce(first, lost + 1) == KafkaError.NOT_ENOUGH_REPLICAS)
+    shutil.rmtree(third.directory / "data")
+    third.launch()
+    until("the topic is recovered", lambda: f"{TOPIC}-0: recovered" in first.martlet("cluster", "recover", "--execute", status=None))
+
+    new = until("a schema is registered", lambda: attempt(first, "new").get("id"))
+    assert new > lost and [ids(node) for node in cluster.nodes] == [[new]] * 3
