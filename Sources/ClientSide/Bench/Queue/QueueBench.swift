@@ -52,7 +52,8 @@ package struct QueueBench: Sendable {
             let workers = try (0..<options.workers).map { _ in
                 try KafkaShareConsumer(client, group: group, topics: [options.topic], options: settings)
             }
-            let result = await Task { try await measure(workers, client) }.result
+            let result: Result<Report, any Error>
+            do { result = .success(try await measure(workers, client)) } catch { result = .failure(error) }
             try await Self.each(workers) { await $0.close() }
             var report = try result.get()
             report.lag = try await ShareGroupAdmin(client, group: group).partitions().lag
@@ -154,6 +155,11 @@ package struct QueueBench: Sendable {
     private func deleteGroup(_ client: KafkaClient) async throws {
         let resets = groupSettings.map { ConfigChange(key: $0.key, value: nil) }
         if !resets.isEmpty { try await GroupConfigAdmin(client, group: group).alter(resets) }
+        // A worker whose leave has timed out stays a member until its session ends.
+        let deadline = ContinuousClock.now + .seconds(70)
+        while .now < deadline, try await client.describeGroups([group]).first?.members.isEmpty == false {
+            try await Task.sleep(for: .seconds(1))
+        }
         try await client.deleteGroup(group)
     }
 
@@ -161,7 +167,10 @@ package struct QueueBench: Sendable {
         async throws
     {
         try await withThrowingDiscardingTaskGroup { tasks in
-            for worker in workers { tasks.addTask { try await body(worker) } }
+            // A burst of thousands of connections would measure the server's accept queue.
+            for lane in 0..<min(workers.count, 100) {
+                tasks.addTask { for index in stride(from: lane, to: workers.count, by: 100) { try await body(workers[index]) } }
+            }
         }
     }
 }

@@ -106,8 +106,7 @@ final class SimulatedWorld {
         let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
         let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
         let needsNewest = profile.hasSingleAddress || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty
-        let isSpecial = profile.hasShortages || profile.hasHistoryFaults || profile.traffic.groups.hasShareGroups
-        let features = isRecent || needsNewest || isSpecial ? recent : former
+        let features = isRecent || needsNewest || profile.startsRecent || profile.traffic.groups.hasShareGroups ? recent : former
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -132,6 +131,7 @@ final class SimulatedWorld {
             configuration.firstVoters = voters
             configuration.newDirectoryID = voters[index].directory
             configuration.mutant = mutant
+            if seed % 17 == 16 { configuration.backgroundWindow = .milliseconds(10) }
             if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features
             configuration.rack = Self.rack(ofNode: index)
