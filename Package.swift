@@ -71,6 +71,7 @@ let package = Package(
         .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
         .target(name: "CConsoleFiles", exclude: ["web", "tsconfig.json"], cSettings: [.headerSearchPath("web")]),
         .systemLibrary(name: "CLinuxFiles"),
+        .systemLibrary(name: "CLinuxEvents"),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CSnappy", providers: [.apt(["libsnappy-dev"])]),
         .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
@@ -92,7 +93,7 @@ let package = Package(
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
         module("ShareDelivery", ["Environment", "KafkaProtocol", bytes]),
-        module("RecordFormats", [protobuf]),
+        module("RecordFormats", ["CPCRE2", protobuf]),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
@@ -119,6 +120,12 @@ let package = Package(
                 deque, algorithms,
             ]),
         module(
+            "SchemaRegistry",
+            [
+                "Environment", "KafkaProtocol", "KafkaRecords", "RecordFormats", "Authorization", "ClusterMetadata", "COpenSSL", bytes,
+                hashTrees,
+            ]),
+        module(
             "PeerCalls",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Raft", "RecordLog", "Replication", "Coordination", "ClusterMetadata",
@@ -137,13 +144,13 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", logging, "ShareDelivery", bytes, deque,
+                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", logging, bytes, deque,
             ]),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -157,7 +164,7 @@ let package = Package(
             "Platform",
             [
                 "Environment", "KafkaProtocol", "Replication", "PeerProtocol", "NetworkErrors", "CChecksums", "CLinuxFiles", logging, bytes,
-                nioPosix, deque, "NameResolution",
+                nioPosix, deque, "NameResolution", "CLinuxEvents",
             ]),
         module(
             "ClientListeners",
@@ -179,7 +186,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "ShareDelivery", bytes, deque,
+                "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
+                "SchemaRegistry", bytes, deque,
                 algorithms,
             ]),
         module(
@@ -187,14 +195,14 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "Platform", "PeerCalls", "CConsoleFiles", logging, "ShareDelivery", bytes, nioPosix, nioHTTP1, metrics,
+                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         module(
             "Simulator",
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "KafkaMessages", "KafkaRecords", "ArchiveFormat", "ShareDelivery", bytes,
+                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", bytes,
             ]),
         module(
             "KafkaClient",
@@ -265,7 +273,7 @@ let package = Package(
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("ShareDeliveryTests", ["ShareDelivery", "Environment", "KafkaProtocol", bytes]),
         tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
-        tests("RecordFormatsTests", ["RecordFormats", "Environment"]),
+        tests("RecordFormatsTests", ["RecordFormats", "Environment", protobuf], exclude: ["oracle-cases.jsonl"]),
         tests("QuotasTests", ["Quotas", "Environment", "KafkaProtocol"]),
         tests("AuthenticationTests", ["Authentication", "Environment"]),
         tests("EnvironmentTests", ["Environment"]),
@@ -276,6 +284,7 @@ let package = Package(
         tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", "ArchiveFormat", bytes]),
         tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
+        tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
         tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
         tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
@@ -320,7 +329,8 @@ let package = Package(
             [
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal", "ShareDelivery", "ClusterHealth", bytes,
+                "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
+                "RecordFormats", "SchemaRegistry", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
@@ -339,13 +349,13 @@ let package = Package(
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
     "Base": ["Environment", "DisplayText"],
-    "Base/C": ["CChecksums", "CExpat", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
+    "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
     "State": [
-        "RecordLog", "ArchiveFormat", "ShareDelivery", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
-        "TransactionCoordinator",
+        "ShareDelivery", "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
+        "TransactionCoordinator", "SchemaRegistry",
     ],
     "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
@@ -370,7 +380,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "AdminHandlers", "ArchiveRestore", "ShareDelivery",
+    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

@@ -172,6 +172,7 @@ struct Consume: AsyncParsableCommand {
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true
             let places = try await choice.places(client)
+            try await printer.decoding.findRegistry(client)
             if let shareGroup {
                 return try await ShareReader(client, group: shareGroup, outcome: acknowledge ?? .accept).read(
                     places.map(\.topic), follows: follows, isLimited: max ?? count != nil, into: printer)
