@@ -174,7 +174,7 @@ final class PartitionState {
         } catch {
             throw StorageError(error)
         }
-        leadership?.commands.inFlight.append((index, done))
+        leadership?.commands.inFlight.append((index, command is ShareCommand, done))
     }
 
     /// Proposes housekeeping. A rejection is only logged, because the next round tries again.
@@ -246,9 +246,10 @@ final class PartitionState {
 
 /// The commands that a leader has proposed and that are not yet committed.
 struct PendingCommands {
-    fileprivate(set) var inFlight = Deque<(index: LogIndex, done: (Result<Int64, StorageError>) -> Void)>()
+    fileprivate(set) var inFlight = Deque<(index: LogIndex, isDelivery: Bool, done: (Result<Int64, StorageError>) -> Void)>()
 
-    var isEmpty: Bool { inFlight.isEmpty }
+    /// Housekeeping waits for this. Delivery state does not count, because a busy share group always has an acknowledgement in flight.
+    var areSettled: Bool { inFlight.allSatisfy { $0.isDelivery } }
 }
 
 /// Holds the last detached search, so that the log can adopt what it has learned before the next one begins.

@@ -144,6 +144,29 @@ import TransactionCoordinator
         #expect(try successor.fetch() + successor.fetch() == [2, 3])
     }
 
+    @Test func retentionRunsWhileDeliveryStateIsAlwaysInFlight() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.recordLog.retentionInterval = .milliseconds(200) }
+        try cluster.createQueue(records: 20, topicSettings: ["segment.bytes": "300"])
+        let shares = try #require(cluster.core(1)?.engine.shares(of: cluster.partition))
+        let command = DeliveryCommand(group: Name("workers"), epoch: 1, action: .forgetFailures(below: 0))
+        var isBusy = true
+        defer { isBusy = false }
+        func proposeNext() {
+            do {
+                try shares.propose(command) { isCommitted in if isCommitted, isBusy { proposeNext() } }
+            } catch {
+                Issue.record(error)
+            }
+        }
+        let _: Bool = try cluster.perform(on: 1) { _, done in
+            proposeNext()
+            done(true)
+        }
+        try #require(shares.offsets.lowerBound == 0)
+        try cluster.commit(.setTopicConfigs(topic: cluster.world.topics[0].id, [ConfigUpdate(name: "retention.bytes", value: "300")]))
+        try cluster.run(until: "retention has deleted records") { shares.offsets.lowerBound > 0 }
+    }
+
     @Test func aNewRecordWakesOneWaitingFetchAndADeadWorkersRecordTheNext() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createQueue(records: 0)

@@ -39,7 +39,7 @@ package struct CompactionAgreement {
     func prepareToAdd(_ members: [VoterID]) -> Bool {
         guard let leadership = partition.leadership else { return false }
         for member in members { leadership.compaction.byMember[member] = nil }
-        return leadership.commands.isEmpty || leadership.compaction.proposed <= agreedOffset
+        return leadership.commands.areSettled || leadership.compaction.proposed <= agreedOffset
     }
 
     /// Proposes the offset that all members have reached, if it has advanced.

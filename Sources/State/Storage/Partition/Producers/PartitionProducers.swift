@@ -233,7 +233,7 @@ package final class PartitionProducers {
     /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the
     /// clients' choice.
     func evictIfFull(_ leadership: PartitionLeadership) {
-        guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.isEmpty else { return }
+        guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.areSettled else { return }
         let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {
             leadership.producers.pending[$0.key] ?? $0.value
         }

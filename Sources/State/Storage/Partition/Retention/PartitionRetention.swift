@@ -81,7 +81,7 @@ package struct PartitionRetention {
     ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
     ///   - trustsArchive: false if the archived objects may be deleted by another cluster, so that the local copies must stay.
     package func enforce(at now: WallTime, isPressed: Bool, trustsArchive: Bool = true) {
-        guard let leadership = partition.leadership, leadership.commands.isEmpty else { return }
+        guard let leadership = partition.leadership, leadership.commands.areSettled else { return }
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
