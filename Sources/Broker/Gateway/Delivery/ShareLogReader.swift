@@ -15,13 +15,16 @@ struct ShareLogReader {
     private static let smallReadBytes = 16 << 10
     private static let decompressedBytesMax = TopicRecordPolicy().decompressedBytesMax
 
-    /// - Parameter done: may be called before this returns.
+    /// - Parameters:
+    ///   - waitsForArchive: if false, the read fails with `overloaded` while its records are being downloaded.
+    ///   - done: may be called before this returns.
     func readWindow(
-        from offset: Int64, isSmall: Bool, committedOnly: Bool, withKeys: Bool,
+        from offset: Int64, isSmall: Bool, committedOnly: Bool, withKeys: Bool, waitsForArchive: Bool,
         done: @escaping (Result<(RecordWindow, [KeyedOffset]), StorageError>) -> Void
     ) {
         var request = ReadRequest(offset: offset, bytesMax: isSmall ? Self.smallReadBytes : Self.readBytes, atLeastOneBatch: true)
         request.committedOnly = committedOnly
+        request.waitsForArchive = waitsForArchive
         read(request, opensBatches: withKeys, done: done) { batches, end throws(RecordsError) in
             var (window, keys) = (RecordWindow(offsets: offset..<end), [KeyedOffset]())
             window.batches = batches.map { ($0.header.baseOffset..<$0.header.nextOffset, $0.bytes) }

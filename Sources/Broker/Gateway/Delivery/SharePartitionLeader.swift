@@ -40,6 +40,8 @@ final class SharePartitionLeader {
     private var isScheduled = false
     /// Whether records, or the start offset, are being looked up.
     private var isReading = false
+    /// Retries that must come from tiered storage are not read for a while, so that newer records do not wait for them.
+    private var postponed: (below: Int64, until: Instant)?
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
@@ -48,6 +50,7 @@ final class SharePartitionLeader {
     private var lastConfirmation: UInt64 = 0
 
     private static let changesPerEntry = 10000
+    private static let archiveErrorPause: Duration = .seconds(5)
     private static let retryPause: Duration = .milliseconds(50)
     /// A group may use this much while the budget is tight.
     private static let littleBytes = 64 << 10
@@ -159,6 +162,7 @@ final class SharePartitionLeader {
 
     private func run() {
         isScheduled = false
+        if let until = postponed?.until, until <= host.runtime.now { postponed = nil }
         refreshSettings()
         dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
         while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
@@ -181,7 +185,7 @@ final class SharePartitionLeader {
         host.budget.add(bytes - chargedBytes)
         chargedBytes = bytes
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
-        if let next = deadLetters.nextAttempt { wake(at: next) }
+        if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
     }
 
     private func wake(at deadline: Instant) {
@@ -307,7 +311,7 @@ final class SharePartitionLeader {
 
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
         guard !isReading, dispatcher.hasFreeLocks, let first = waiters.first else { return nil }
-        if let offset = dispatcher.firstReady(), offset < end, !windows.has(offset) { return (offset, false) }
+        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < end, !windows.has(offset) { return (offset, false) }
         guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
             return nil
         }
@@ -322,9 +326,11 @@ final class SharePartitionLeader {
         isReading = true
         let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
         let committedOnly = settings.committedOnly
+        let archivedEnd = min(state.end, partition.localStart)
+        let (mayPostpone, isSmall) = (!withKeys && offset < archivedEnd, isLoneRetry || host.budget.isTight)
         var hasReturned = false
         defer { hasReturned = true }
-        reader.readWindow(from: offset, isSmall: isLoneRetry || host.budget.isTight, committedOnly: committedOnly, withKeys: withKeys) {
+        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys, waitsForArchive: !mayPostpone) {
             [weak self] result in
             guard let self, !isStopped else { return }
             isReading = false
@@ -333,7 +339,10 @@ final class SharePartitionLeader {
                 windows.insert(window, at: host.runtime.now)
                 if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
             case .success, .failure(.offsetOutOfRange): break
-            case .failure(let error): failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
+            case .failure(.overloaded) where mayPostpone: postponed = (archivedEnd, host.runtime.now + Self.retryPause)
+            case .failure(let error):
+                if mayPostpone { postponed = (archivedEnd, host.runtime.now + Self.archiveErrorPause) }
+                failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
             }
             if hasReturned { schedule() }
         }

@@ -15,6 +15,8 @@ package struct PartitionShares {
     package var topic: String { partition.settings.topicName }
     package var index: Int32 { Int32(partition.settings.place.partition) }
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
+    /// The records below this offset are only in tiered storage.
+    package var localStart: Int64 { partition.log.startOffset }
     package var mayHaveGaps: Bool { partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart }
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 

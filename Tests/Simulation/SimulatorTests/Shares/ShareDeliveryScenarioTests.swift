@@ -167,6 +167,20 @@ import TransactionCoordinator
         try cluster.run(until: "retention has deleted records") { shares.offsets.lowerBound > 0 }
     }
 
+    @Test func aRetryThatCannotBeDownloadedDoesNotStopNewRecords() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
+        _ = try cluster.share(.initialize(epoch: 1, startOffset: 5))
+        try cluster.dropLocalCopies()
+        cluster.store.intercept { _ in .unavailable("it is down") }
+        try #require(try cluster.share(.redrive(offsets: [0], isDryRun: false, isForced: true)).redriven == [.redriven])
+        try cluster.appendRecords(1)
+        let worker = try ScriptedWorker(cluster)
+        #expect(try worker.fetch() + worker.fetch() == [5])
+        cluster.store.intercept(nil)
+        try cluster.run(for: .seconds(10))
+        #expect(try worker.fetch() + worker.fetch() == [0])
+    }
+
     @Test func aNewRecordWakesOneWaitingFetchAndADeadWorkersRecordTheNext() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createQueue(records: 0)
