@@ -15,5 +15,12 @@ final class ShareBudget: Sendable {
     var isTight: Bool { bytes >= bytesMax / 8 * 7 }
     var isFull: Bool { bytes >= bytesMax }
 
+    /// Whether a group with order per key may read further keys in a partition. A backlog of few keys reads as far as it may, and its
+    /// tables grow by doubling, so it stops long before it would make the budget tight for others.
+    /// - Parameter isIdle: the group can deliver nothing without further keys.
+    func allowsKeys(after count: Int, isIdle: Bool) -> Bool {
+        isTight ? count <= 1024 : isIdle || count <= 16384 || bytes < bytesMax / 8 * 3
+    }
+
     func add(_ change: Int) { if change != 0 { used.wrappingAdd(change, ordering: .relaxed) } }
 }

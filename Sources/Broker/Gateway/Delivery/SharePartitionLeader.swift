@@ -316,7 +316,7 @@ final class SharePartitionLeader {
             return nil
         }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
-        guard isAtLimit || host.budget.isTight && dispatcher.keyedCount > Self.littleBytes / 64 else { return (offset, true) }
+        if !isAtLimit, host.budget.allowsKeys(after: dispatcher.keyedCount, isIdle: dispatcher.isIdle) { return (offset, true) }
         // A backlog of few keys reaches the limit too, but keeps moving.
         if dispatcher.isIdle { noteLimit(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
         return nil
