@@ -113,6 +113,16 @@ package struct DeliveryState: Hashable, Sendable {
         }
     }
 
+    /// A reset keeps the unwritten dead letters of the records that it does not deliver again, and a write that has begun.
+    fileprivate mutating func keepDeadLetters(of old: DeliveryState) {
+        deadLetterWrite = old.deadLetterWrite
+        var kept: [Range<Int64>] = old.archiving.runs(in: 0..<end).map { $0.range }
+        for offset in deadLetterWrite?.offsets ?? [] { kept.append(offset..<offset + 1) }
+        for offsets in kept {
+            for run in old.unfinished.runs(in: offsets) { apply(RecordChange(offsets: run.range, status: run.value)) }
+        }
+    }
+
     private mutating func apply(_ change: RecordChange) {
         let (offsets, status) = (change.offsets, change.status)
         if offsets.lowerBound > end { unfinished.set(end..<offsets.lowerBound, to: RecordStatus()) }
@@ -169,7 +179,11 @@ package struct DeliveryTable: Hashable, Sendable {
         let stored = states[group]?.epoch
         switch command.action {
         case .create(let offset): if stored == nil { states[group] = DeliveryState(epoch: epoch, end: offset) }
-        case .reset(let offset): if stored ?? .min < epoch { states[group] = DeliveryState(epoch: epoch, end: offset) }
+        case .reset(let offset):
+            guard stored ?? .min < epoch else { return }
+            var state = DeliveryState(epoch: epoch, end: offset)
+            if let old = states[group], state.hasStarted { state.keepDeadLetters(of: old) }
+            states[group] = state
         case .delete: if stored ?? .min <= epoch { states[group] = nil }
         default: if stored == epoch { states[group]?.apply(command.action) }
         }

@@ -108,6 +108,21 @@ import Testing
         #expect(table[Name("g")]?.startOffset == 7)
     }
 
+    @Test func aResetKeepsTheDeadLettersThatItDoesNotDeliverAgain() throws {
+        let queue = TestQueue { $0.writesDeadLetters = true }
+        try queue.fetch()
+        try queue.acknowledge([1, 6, 8], .reject)
+        let write = DeadLetterWrite(topicID: KafkaUUID(high: 1, low: 2), partition: 0, producerID: 4, producerEpoch: 0, offsets: [8])
+        try queue.commit(.beginDeadLetters(write))
+        var table = queue.table
+        table.replay(DeliveryCommand(group: Name("g"), epoch: 2, action: .reset(startOffset: 5)))
+        let state = try #require(table[Name("g")])
+        #expect(state.archivingOffsets(max: 10) == [1, 8])
+        #expect(state.deadLetterWrite == write)
+        #expect(state.status(at: 4) == nil)
+        #expect(state.status(at: 6) == RecordStatus())
+    }
+
     @Test func aWaitingRecordTakesFewBytesEvenWithoutNeighbours() throws {
         let queue = TestQueue(records: 4000, batchSize: 1000) { $0.backoff = .seconds(60) }
         try queue.fetch()
