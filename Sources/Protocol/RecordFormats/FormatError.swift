@@ -86,6 +86,21 @@ enum FormatLimits {
         guard depth <= depthMax else { throw FormatError.overLimit("it is nested more than \(depthMax) levels deep") }
     }
 
+    /// Swift sorts each run of combining marks, in quadratic time, whenever it hashes or compares a string. Unicode's stream-safe text
+    /// has at most 30 in a row.
+    private static let marksMax = 64
+
+    static func checkMarks(in text: String) throws {
+        guard text.utf8.count > 2 * marksMax, text.utf8.contains(where: { $0 >= 0xCC }) else { return }
+        var run = 0
+        for scalar in text.unicodeScalars {
+            // Some Tibetan vowel signs have no combining class, but decompose into marks that have one.
+            let isTibetanSign = scalar.value >= 0xF73 && scalar.value <= 0xF81
+            run = isTibetanSign || scalar.properties.canonicalCombiningClass != .notReordered ? run + 1 : 0
+            guard run <= marksMax else { throw FormatError.overLimit("a string has more than \(marksMax) combining marks in a row") }
+        }
+    }
+
     /// Joins a namespace, which may be empty, and a name.
     static func qualified(_ name: String, in namespace: String) throws -> String {
         guard namespace.utf8.count + name.utf8.count < nameBytesMax else {

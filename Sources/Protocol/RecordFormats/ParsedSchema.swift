@@ -72,7 +72,7 @@ package final class ParsedSchema: Sendable {
             if strict { try ProtoRules(file, schema, budget).check() }
             return (.protobuf(file, schema), try ProtoPrinter.text(of: file, budget))
         case .json:
-            let document = try JSONValue(parsing: ArraySlice(text.utf8)).rewritten(numbers: JSONNumber.javaDecimalText)
+            let document = try JSONValue.parseSchema(text).rewritten(numbers: JSONNumber.javaDecimalText)
             return (.json(document, try JSONSchemaParser.parse(document, imports, strict: strict, budget)), document.compactText)
         }
     }

@@ -42,6 +42,24 @@ import Testing
         for error in errors { #expect(error?.isOverLimit == true && error?.description.contains("too much work") == true, "\(errors)") }
     }
 
+    @Test func longRunsOfCombiningMarksAreRejectedInEverySpelling() throws {
+        let (plain, escaped) = (nested("\u{301}", "", "\u{323}", 50), nested("\\u0301", "", "\\u0323", 50))
+        let schemas: [(SchemaType, String)] = [
+            (.json, "{'a\(plain)':1}"), (.json, "{'$ref':'#/a\(nested("%CC%81", "", "", 100))'}"), (.avro, "'a\(escaped)'"),
+            (.protobuf, "import 'a\(plain)';"), (.protobuf, "import 'a\(escaped)';"),
+        ]
+        for (type, text) in schemas { #expect(failure { try parsed(type, text) }?.isOverLimit == true) }
+        let schema = try parsed(.json, "{'title':'\(nested("e\u{323}\u{302}", "", "", 100))'}")
+        let (inName, inValue) = (ArraySlice(quoted("{'a\(plain)':1}").utf8), ArraySlice(quoted("{'a':'a\(plain)'}").utf8))
+        #expect(failure { try schema.validate(after: inName) }?.isOverLimit == true)
+        try schema.validate(after: inValue)
+    }
+
+    @Test func aSyntaxErrorNamesItsLine() {
+        let error = failure { try parsed(.avro, "{\r\n'type':'int',\r\n}") }
+        #expect(error?.description == "line 3: invalid JSON at byte 18")
+    }
+
     /// glibc gives a thread 8 MiB, or 2 MiB if the stack limit is unlimited.
     @Test func theDeepestSchemasFitInTheSmallestUsualStack() {
         let done = DispatchSemaphore(value: 0)

@@ -21,7 +21,7 @@ struct AvroParser {
         for (index, text) in texts.enumerated() {
             let (isLast, earlier) = (index == texts.count - 1, parser.named)
             (parser.isStrict, parser.firstOwnType) = (strict && isLast, parser.schema.types.count)
-            let json = try JSONValue(parsing: ArraySlice(text.utf8), allowingComments: true).rewritten(numbers: JSONNumber.javaDoubleText)
+            let json = try JSONValue.parseSchema(text, allowingComments: true).rewritten(numbers: JSONNumber.javaDoubleText)
             let root = try parser.add(json, in: "", depth: 0)
             parser.schema.root = root
             if !isLast, let name = parser.schema.details[root].name { parser.schema.imported.insert(name.full) }

@@ -20,6 +20,36 @@ package enum JSONValue: Hashable, Sendable {
         self = try parser.document()
     }
 
+    /// Rejects text that would take too long to hash or compare.
+    /// - Parameter inValues: false checks only the names of members.
+    package func checkMarks(inValues: Bool = true) throws {
+        switch self {
+        case .literal: break
+        case .string(let text): if inValues { try FormatLimits.checkMarks(in: text) }
+        case .array(let items): for item in items { try item.checkMarks(inValues: inValues) }
+        case .object(let members):
+            for member in members {
+                try FormatLimits.checkMarks(in: member.name)
+                try member.value.checkMarks(inValues: inValues)
+            }
+        }
+    }
+
+    /// Parses the text of a schema. People edit that, so an error names the line.
+    static func parseSchema(_ text: String, allowingComments: Bool = false) throws -> JSONValue {
+        let bytes = ArraySlice(text.utf8)
+        var parser = JSONParser(
+            rest: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes, allowsComments: allowingComments)
+        do {
+            let value = try parser.document()
+            try value.checkMarks()
+            return value
+        } catch let error as FormatError where !error.isOverLimit {
+            let line: Int = 1 + bytes.dropLast(parser.rest.count).count(where: { $0 == 0x0A })
+            throw line == 1 ? error : FormatError("line \(line): \(error)")
+        }
+    }
+
     package subscript(name: String) -> JSONValue? {
         guard case .object(let members) = self else { return nil }
         return members.last { $0.name == name }?.value

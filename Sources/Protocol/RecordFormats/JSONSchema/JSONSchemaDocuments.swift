@@ -32,7 +32,7 @@ struct JSONSchemaDocuments {
         for file in imports {
             let url = try resolve(file.name, against: places[0].base.url)
             (named[file.name], named[url]) = (places.count, places.count)
-            try add(JSONValue(parsing: ArraySlice(file.text.utf8)), url: url, draft: places[0].draft)
+            try add(JSONValue.parseSchema(file.text), url: url, draft: places[0].draft)
         }
     }
 
@@ -61,7 +61,7 @@ struct JSONSchemaDocuments {
         var anchors = [value["$anchor"]?.string, value["$dynamicAnchor"]?.string].compactMap(\.self)
         let isIgnored = places[index].draft <= 7 && value["$ref"] != nil && places[index].parent != nil
         if let id = value[places[index].draft == 4 ? "id" : "$id"]?.string, !isIgnored {
-            let (path, fragment) = Self.split(id)
+            let (path, fragment) = try Self.split(id)
             if !path.isEmpty {
                 let url = try resolve(path, against: places[index].base.url)
                 places[index].base = (url, index)
@@ -72,10 +72,12 @@ struct JSONSchemaDocuments {
         for anchor in anchors { named["\(places[index].base.place)#\(anchor)"] = index }
     }
 
-    private static func split(_ reference: String) -> (path: String, fragment: String) {
+    private static func split(_ reference: String) throws -> (path: String, fragment: String) {
         let path = reference.prefix { $0 != "#" }
         let fragment = String(reference[path.endIndex...].dropFirst())
-        return (String(path), fragment.removingPercentEncoding ?? fragment)
+        let decoded = fragment.removingPercentEncoding ?? fragment
+        try FormatLimits.checkMarks(in: decoded)
+        return (String(path), decoded)
     }
 
     /// RFC 3986, section 5.2, except that the base may itself be relative.
@@ -92,7 +94,7 @@ struct JSONSchemaDocuments {
     }
 
     func target(of reference: String, from origin: Int) throws -> Int? {
-        let ((path, fragment), base) = (Self.split(reference), places[origin].base)
+        let ((path, fragment), base) = (try Self.split(reference), places[origin].base)
         guard var place = path.isEmpty ? base.place : try named[resolve(path, against: base.url)] ?? named[path] ?? named[reference] else {
             return nil
         }

@@ -6,7 +6,10 @@ struct JSONValidator {
     let schema: JSONSchema
     let budget: StepBudget
 
-    func check(_ value: JSONValue) throws { _ = try check(value, JSONSchema.root, depth: 0) }
+    func check(_ value: JSONValue) throws {
+        try value.checkMarks(inValues: false)
+        _ = try check(value, JSONSchema.root, depth: 0)
+    }
 
     func accepts(_ value: JSONValue, as node: Int, depth: Int) throws -> Bool { try attempt(value, node, depth: depth) != nil }
 

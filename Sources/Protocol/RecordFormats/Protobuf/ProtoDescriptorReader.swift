@@ -18,6 +18,7 @@ struct ProtoDescriptorReader {
     static func descriptor(_ bytes: [UInt8], _ budget: StepBudget) throws -> Google_Protobuf_FileDescriptorProto {
         // Two bytes can declare a message, which takes hundreds in memory.
         try budget.charge(bytes.count)
+        try FormatLimits.checkMarks(in: String(decoding: bytes, as: UTF8.self))
         var options = BinaryDecodingOptions()
         options.messageDepthLimit = depthMax + 8
         do {

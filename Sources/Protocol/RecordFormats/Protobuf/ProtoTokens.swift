@@ -9,6 +9,7 @@ struct ProtoTokens {
     private(set) var position = 0
 
     init(_ text: String, _ budget: StepBudget) throws {
+        try FormatLimits.checkMarks(in: text)
         let bytes = Array(text.utf8)
         self.bytes = bytes
         var index = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
@@ -119,6 +120,7 @@ struct ProtoTokens {
         guard isAtString else { throw unexpected("a string") }
         var result: [UInt8] = []
         while isAtString { result += Self.unescaped(Array(next().utf8).dropFirst().dropLast()) }
+        try FormatLimits.checkMarks(in: String(decoding: result, as: UTF8.self))
         return result
     }
 

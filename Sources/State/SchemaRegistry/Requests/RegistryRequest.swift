@@ -88,6 +88,7 @@ package struct RegistryRequest: Sendable {
             throw RegistryError(.badRequest, "The request's body is not JSON: \(error)")
         }
         guard json.members != nil else { throw RegistryError(.badRequest, "The request's body is not a JSON object") }
+        do { try json.checkMarks() } catch { throw RegistryError(.badRequest, "The request's body is not valid: \(error)") }
         return json
     }
 }
