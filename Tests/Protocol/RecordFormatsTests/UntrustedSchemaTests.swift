@@ -60,6 +60,22 @@ import Testing
         #expect(error?.description == "line 3: invalid JSON at byte 18")
     }
 
+    @Test func workThatGrowsFasterThanTheTextIsCharged() throws {
+        var limits = SchemaLimits()
+        limits.stepsMax = 20_000
+        let (ranges, zeros) = (nested("1,", "1", "", 200), nested("0", "", "", 4000))
+        let references = (0..<40).map { "{'$ref':'#\(nested("/properties/const", "/properties", "", $0))'}" }.joined(separator: ",")
+        let constants = nested("'properties':{'const':{", "'title':'\(zeros)'", "}}", 40)
+        let schemas: [(SchemaType, String)] = [
+            (.json, "{'pattern':'(?i)\(nested("[a-\u{10FFFF}]", "", "", 10))'}"), (.json, "{'allOf':[\(references)],\(constants)}"),
+            (.protobuf, "message M { extensions \(ranges) [declaration={number:\(zeros)}]; }"),
+        ]
+        for (type, text) in schemas {
+            #expect(failure { try ParsedSchema(type: type, text: quoted(text), limits: limits) }?.isOverLimit == true)
+        }
+        try parsed(.json, "{'pattern':'(?i)^[a-zа-я-]+$'}").validate(after: ArraySlice(quoted("'A-Я'").utf8))
+    }
+
     /// glibc gives a thread 8 MiB, or 2 MiB if the stack limit is unlimited.
     @Test func theDeepestSchemasFitInTheSmallestUsualStack() {
         let done = DispatchSemaphore(value: 0)

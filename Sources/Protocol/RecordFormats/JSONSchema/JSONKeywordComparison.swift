@@ -190,7 +190,8 @@ final class JSONKeywordComparison {
     private func compareOtherProperties() throws {
         let owners = written.nodes.filter { $0[.additionalProperties] != nil }
         let patterns = written.nodes.flatMap(\.patternProperties)
-        try checker.budget.charge((1 + read.patternProperties.count) * (1 + patterns.count))
+        let weight: Int = read.patternProperties.reduce(1) { $0 + 1 + $1.pattern.text.utf8.count / 32 }
+        try checker.budget.charge(weight * (1 + patterns.count))
         // Any one of the writer's subschemas limits all such properties.
         func check(_ part: Int, except covered: [SchemaPattern]) throws -> [Incompatibility] {
             var findings = checker.isLenient || !owners.isEmpty ? [] : try checker.compare(part, written.set(of: []), at: ".*")

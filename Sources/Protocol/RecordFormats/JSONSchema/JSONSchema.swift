@@ -63,7 +63,12 @@ struct JSONSchema: Sendable {
         var outsideReference: String?
 
         /// What it costs to check or compare them.
-        var weight: Int { 1 + (required + dependentRequired.joined()).reduce(0) { $0 + 1 + $1.utf8.count / 32 } }
+        var weight: Int {
+            let names: Int = (required + dependentRequired.joined()).reduce(0) { $0 + 1 + $1.utf8.count / 32 }
+            let patternBytes: Int = pattern?.text.utf8.count ?? 0
+            let referenceBytes: Int = outsideReference?.utf8.count ?? 0
+            return 1 + names + (patternBytes + referenceBytes) / 32
+        }
     }
 
     /// The keywords that have one subschema. `items` is for the items after `prefixItems`.

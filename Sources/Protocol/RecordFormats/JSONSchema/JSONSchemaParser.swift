@@ -135,7 +135,9 @@ final class JSONSchemaParser {
         for values in [try read("enum", "a list", \.items), value(of: "const").map { [$0] }].compactMap(\.self) {
             try budget.charge(4 * values.count)
             let earlier = result.values
-            result.values = Dictionary(values.map { ($0.identity, $0) }) { $1 }.filter { earlier == nil || earlier?[$0.key] != nil }
+            let pairs: [(String, JSONValue)] = values.map { ($0.identity, $0) }
+            for (identity, _) in pairs { try budget.charge(identity.utf8.count / 4) }
+            result.values = Dictionary(pairs) { $1 }.filter { earlier == nil || earlier?[$0.key] != nil }
         }
         for (inclusive, exclusive, isUpper) in [("minimum", "exclusiveMinimum", false), ("maximum", "exclusiveMaximum", true)] {
             // Draft 4 has a flag instead of a second number.

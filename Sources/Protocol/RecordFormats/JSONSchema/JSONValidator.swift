@@ -57,7 +57,8 @@ struct JSONValidator {
             if let branch = subschemas[outcome == nil ? .else : .then] { evaluated += try check(value, branch, depth: depth) }
         }
         for (name, part) in schema.nodes[index].dependentSchemas {
-            try budget.charge(1 + (value.members?.count ?? 0) / 8)
+            let searchSteps: Int = 1 + (value.members?.count ?? 0) / 8
+            try budget.charge(searchSteps * (1 + name.utf8.count / 32))
             if value[name] != nil { evaluated += try check(value, part, depth: depth) }
         }
         return evaluated

@@ -26,6 +26,8 @@ final class JSONValueSet {
     init(_ start: Key, in schema: JSONSchema, _ budget: StepBudget) throws {
         var key = start
         key.nodes = try schema.conjuncts(of: start.nodes, budget)
+        // Each alternative of a choice holds its own copy of the nodes, so long lists also pay for their memory.
+        if key.nodes.count > 32 { try budget.charge(8 * key.nodes.count) }
         let nodes = key.nodes.map { schema.nodes[$0] }
         try budget.charge(nodes.reduce(2) { $0 + $1.assertions.weight })
         for node in nodes { key.types.formIntersection(node.assertions.types) }
@@ -87,7 +89,9 @@ final class JSONValueSet {
 
     /// Nil unless the schema lists the values.
     func listedValues(depth: Int) throws -> [JSONValue]? {
-        var values = nodes.compactMap(\.assertions.values).first?.sorted { $0.key < $1.key }.map(\.value)
+        let listed: [String: JSONValue]? = nodes.compactMap(\.assertions.values).first
+        if let listed { for identity in listed.keys { try budget.charge(identity.utf8.count / 32) } }
+        var values = listed?.sorted { $0.key < $1.key }.map(\.value)
         if values == nil, types.isSubset(of: [.null, .boolean]) { values = ["null", "true", "false"].map(JSONValue.literal) }
         try budget.charge(values?.count ?? 0)
         return try values?.filter { try contains($0, depth: depth) }

@@ -6,6 +6,7 @@ final class SchemaPattern: Equatable, Sendable {
         var left: Int
         /// What a step costs besides the distance that it moves. A step that fails may scan text without moving.
         var weight: Int
+        var byteCost: Int
         var position = 0
     }
 
@@ -29,9 +30,12 @@ final class SchemaPattern: Equatable, Sendable {
     private nonisolated(unsafe) let code: OpaquePointer?
     /// How much text a single step can scan.
     private let reach: Int
+    /// What scanning a byte costs. A class is searched item by item for characters outside Latin-1.
+    private let byteCost: Int
 
     init(_ text: String, _ budget: StepBudget) throws {
         var (problem, place, size, backReferences): (Int32, Int, Int, UInt32) = (0, 0, 0, 0)
+        try budget.charge(Self.caseFoldingSteps(of: text))
         let source = Self.translated(text)
         let options =
             PCRE2_UTF | PCRE2_ALT_BSUX | PCRE2_ALLOW_EMPTY_CLASS | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT
@@ -42,6 +46,8 @@ final class SchemaPattern: Equatable, Sendable {
         }
         let counts = text.split(separator: "{").compactMap { Int($0.drop(while: \.isWhitespace).prefix(while: \.isNumber)) }
         (self.text, self.code, isMalformed) = (text, code, Self.syntaxErrors.contains(problem))
+        let items: Int = text.utf8.count(where: { $0 >= 0xC0 || $0 == UInt8(ascii: "\\") })
+        byteCost = 1 + items / 32
         reach = backReferences > 0 ? .max : counts.max() ?? 0
         try budget.charge(text.utf8.count + size / 8)
     }
@@ -49,6 +55,25 @@ final class SchemaPattern: Equatable, Sendable {
     deinit { pcre2_code_free_8(code) }
 
     static func == (one: SchemaPattern, other: SchemaPattern) -> Bool { one.text == other.text }
+
+    /// After `(?i)`, compiling a range looks up the other case of each character in it. This is an upper bound for that work.
+    private static func caseFoldingSteps(of text: String) -> Int {
+        let bytes = Array(text.utf8)
+        guard bytes.count <= bytesMax else { return 0 }
+        var ignoresCase = false
+        var highest = Int(text.unicodeScalars.max()?.value ?? 0)
+        for index in bytes.indices {
+            let rest = bytes[index...]
+            if rest.starts(with: "(?".utf8) {
+                let flags: ArraySlice<UInt8> = rest.dropFirst(2).prefix(while: { $0 >= 0x41 })
+                if flags.contains(UInt8(ascii: "i")) { ignoresCase = true }
+            }
+            if rest.starts(with: "\\u".utf8) { highest = max(highest, 0xFFFF) }
+            if rest.starts(with: "\\o".utf8) || rest.starts(with: "\\N".utf8) { highest = 0x10FFFF }
+        }
+        let ranges: Int = bytes.count(where: { $0 == UInt8(ascii: "-") })
+        return ignoresCase ? ranges * highest / 128 : 0
+    }
 
     /// JavaScript and Java take the hyphen in `[\w-.]` literally, and PCRE2 rejects it.
     private static func translated(_ text: String) -> String {
@@ -74,7 +99,7 @@ final class SchemaPattern: Equatable, Sendable {
         guard let code, found != nil, context != nil else { throw FormatError.overLimit("the pattern \(text.excerpt()) is not supported") }
         pcre2_set_heap_limit_8(context, Self.memoryKilobytesMax)
         let allowed = min(budget.remaining, .max / Self.unitsPerStep) * Self.unitsPerStep
-        var meter = Meter(left: allowed, weight: 4 + min(reach, subject.utf8.count))
+        var meter = Meter(left: allowed, weight: 3 + byteCost + byteCost * min(reach, subject.utf8.count), byteCost: byteCost)
         let outcome = withUnsafeMutablePointer(to: &meter) { meter in
             pcre2_set_callout_8(context, { SchemaPattern.count($0, $1) }, meter)
             return pcre2_match_8(code, subject, subject.utf8.count, 0, 0, found, context)
@@ -88,7 +113,8 @@ final class SchemaPattern: Equatable, Sendable {
         guard let position = step?.pointee.current_position, let meter = data?.assumingMemoryBound(to: Meter.self) else {
             return PCRE2_ERROR_CALLOUT
         }
-        meter.pointee.left -= meter.pointee.weight + abs(position - meter.pointee.position)
+        let distance: Int = abs(position - meter.pointee.position)
+        meter.pointee.left -= meter.pointee.weight + meter.pointee.byteCost * distance
         meter.pointee.position = position
         return meter.pointee.left < 0 ? PCRE2_ERROR_CALLOUT : 0
     }

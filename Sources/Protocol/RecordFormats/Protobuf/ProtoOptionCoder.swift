@@ -27,6 +27,9 @@ struct ProtoOptionCoder {
             guard let field = try field(option.path[0], of: type, in: scope) else { continue }
             let rest = Array(option.path.dropFirst())
             for value in rest.isEmpty ? option.value.items : [.message([ProtoOption(path: rest, option.value)])] {
+                // The options of an `extensions` statement are encoded again for each of its ranges.
+                if case .word(let word) = value { try budget.charge(word) }
+                if case .string(let text) = value { try budget.charge(text.count / 16) }
                 var content = Self.constant(value, as: field.kind)
                 if case (.message(let members), .message(let index)) = (value, field.kind) {
                     content = try encoded(members, as: schema.messages[index], in: scope)
