@@ -146,6 +146,14 @@ def test_an_edited_export_is_encoded_again_unless_the_schema_has_a_rule(node: No
     assert "has the rule hide" in node.martlet("produce", "edits", "--value-subject", "edits-value", "--value", "{}", status=1)
 
 
+def test_files_work_as_editors_and_shells_save_them(node: Node, tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "order.json"
+    for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+        file.write_bytes(f'\ufeff// Orders\r\n["null", {record("n")}]\r\n'.encode(encoding))
+        assert "version 1," in node.martlet("schemas", "register", "saved-value", str(file))
+    assert produced(node, "saved", '\ufeff{"n":1}\r\n\r\n{"n":2}\r\n\r\n')[5:] == b"\2\4"
+
+
 def test_the_console_shows_versions_side_by_side_and_links_topics(node: Node) -> None:
     node.martlet("topics", "create", "shop-orders")
     for fields in (("id", "coupon", "total"), ("id", "total", "discount")):

@@ -65,6 +65,14 @@ package struct LineSplitter {
         return lines
     }
 
+    /// Converts a whole file to UTF-8 if it is valid UTF-16 with a byte-order mark. Any other file passes unchanged.
+    package static func convertingUTF16(_ bytes: [UInt8]) -> [UInt8] {
+        guard bytes.count % 2 == 0, bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) else { return bytes }
+        let units = Self.units(bytes.dropFirst(2), bytes[0] == 0xFF ? .utf16LittleEndian : .utf16BigEndian)
+        guard let text = String(validating: units, as: UTF16.self) else { return bytes }
+        return Array(text.utf8)
+    }
+
     /// A line without its byte-order mark and its carriage return. Concatenated files have marks on later lines too.
     private func content(_ line: Range<Int>, of all: UnsafeRawBufferPointer) -> Range<Int> {
         guard encoding != .binary else { return line }

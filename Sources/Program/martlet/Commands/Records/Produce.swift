@@ -180,7 +180,11 @@ struct Produce: AsyncParsableCommand {
         } else if !values.isEmpty {
             try await send(maker.take(values.map { ByteBuffer(string: $0) }))
         } else {
-            try await forEachChunkOfLines { lines in try await send(maker.take(lines)) }
+            // A blank line is not JSON, and editors leave one at the end of a file.
+            let skipsBlankLines = schemas.valueSubject != nil && !emptyAsNull
+            try await forEachChunkOfLines { lines in
+                try await send(maker.take(skipsBlankLines ? lines.filter { $0.readableBytes > 0 } : lines))
+            }
         }
         if let note = maker.keylessNote { Console.note(note) }
     }

@@ -51,14 +51,14 @@ struct SchemaFileOptions: ParsableArguments {
     /// Reads the file.
     func body(_ options: SchemaCommandOptions) throws -> JSONValue {
         if file == "-", options.outside.schemaRegistry == nil { try options.cluster.choice().target().requirePasswordFromElsewhere() }
-        let bytes = Array(buffer: try InputStreamFile.contents(of: file))
+        let bytes = LineSplitter.convertingUTF16(Array(buffer: try InputStreamFile.contents(of: file)))
         guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else {
             throw FormatError("\(file) is not UTF-8")
         }
         var language = try language()
         // Avro schemas are often in .json files too.
-        if type == nil, case .success(let json) = Result(catching: { try JSONValue(parsing: bytes[...]) }),
-            ["record", "enum", "fixed"].contains(json["type"]?.string)
+        if type == nil, case .success(let json) = Result(catching: { try JSONValue(parsing: bytes[...], allowingComments: true) }),
+            json.items != nil || json.string != nil || ["record", "enum", "fixed"].contains(json["type"]?.string)
         {
             language = .avro
         }
