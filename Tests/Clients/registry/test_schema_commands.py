@@ -1,8 +1,10 @@
 """`martlet schemas`, `produce` with a subject, and the console's schema pages."""
 
 import datetime
+import http.server
 import json
 import pathlib
+import threading
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -152,6 +154,35 @@ def test_files_work_as_editors_and_shells_save_them(node: Node, tmp_path: pathli
         file.write_bytes(f'\ufeff// Orders\r\n["null", {record("n")}]\r\n'.encode(encoding))
         assert "version 1," in node.martlet("schemas", "register", "saved-value", str(file))
     assert produced(node, "saved", '\ufeff{"n":1}\r\n\r\n{"n":2}\r\n\r\n')[5:] == b"\2\4"
+
+
+def test_an_import_reads_every_page_and_reports_what_it_leaves_out(node: Node) -> None:
+    names = ["a\tb", "c", "d"]
+
+    class Source(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            path, offset = self.path.partition("?")[0], int(self.path.partition("offset=")[2] or 0)
+            replies = {"subjects": names[offset:offset + 2], "versions": [1], "1": {"version": 1, "id": 7, "schema": '"int"'}}
+            last = path.rpartition("/")[2]
+            body = json.dumps(replies.get(last, {"error_code": 40401})).encode()
+            self.send_response(200 if last in replies else 404)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Source) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        command = ("schemas", "import", "--from", f"http://127.0.0.1:{server.server_port}", "--context", "paged")
+        try:
+            output = node.martlet(*command, status=1)
+            assert "2 imported" in output and "no control characters" in output
+            del names[0]
+            node.martlet("schemas", "delete", ":.paged:d")
+            assert "live in the source, but soft-deleted here" in node.martlet(*command, status=1)
+            node.martlet("schemas", "delete", ":.paged:d", "--permanent")
+            assert "1 imported" in node.martlet(*command)
+        finally:
+            server.shutdown()
 
 
 def test_the_console_shows_versions_side_by_side_and_links_topics(node: Node) -> None:

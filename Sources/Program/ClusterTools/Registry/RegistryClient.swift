@@ -80,11 +80,23 @@ package struct RegistryClient: Sendable {
     /// The subjects of all contexts, in order.
     package func subjects(withDeleted: Bool = false) async throws -> [String] {
         let flag = "deleted=\(withDeleted)"
-        var names = try await send("GET", "/subjects?subjectPrefix=%3A*%3A&\(flag)").items
+        var names = try await allNames(at: "/subjects?subjectPrefix=%3A*%3A&\(flag)")
         // A registry without contexts takes the wildcard for a prefix.
-        if names?.isEmpty == true { names = try await send("GET", "/subjects?\(flag)").items }
-        guard let names else { throw FormatError("the registry did not return a list of subjects") }
-        return names.compactMap(\.string).sorted()
+        if names.isEmpty { names = try await allNames(at: "/subjects?\(flag)") }
+        return names.sorted()
+    }
+
+    /// A registry may cut a list at a limit of its own without saying so. One that ignores `offset` returns nothing new.
+    private func allNames(at target: String) async throws -> [String] {
+        var (names, seen) = ([String](), Set<[UInt8]>())
+        while true {
+            guard let page = try await send("GET", names.isEmpty ? target : "\(target)&offset=\(names.count)").items else {
+                throw FormatError("the registry did not return a list of subjects")
+            }
+            let added: [String] = page.compactMap(\.string).filter { seen.insert(Array($0.utf8)).inserted }
+            if added.isEmpty { return names }
+            names += added
+        }
     }
 
     /// In ascending order; empty if the subject does not exist.

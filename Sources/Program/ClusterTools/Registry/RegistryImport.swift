@@ -103,6 +103,16 @@ package final class RegistryImport {
     private func copy(_ key: Key) async throws -> Bool {
         if let outcome = outcomes[key] { return outcome }
         outcomes[key] = false
+        do {
+            return try await copyWithReferences(key)
+        } catch let error as RegistryClient.Rejection where error.status == 422 {
+            // A schema that the source cannot read, or a name that the target rejects, would stop every repetition at the same place.
+            report.problems.append("\(key.subject), version \(key.number): \(error)")
+            return false
+        }
+    }
+
+    private func copyWithReferences(_ key: Key) async throws -> Bool {
         let path = "\(RegistryClient.path("subjects", key.subject))/versions/\(key.number)?deleted=true"
         guard let json = try await source.find(path) else {
             report.problems.append("\(key.subject), version \(key.number): the source does not have it")
@@ -142,6 +152,11 @@ package final class RegistryImport {
             guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else {
                 return false
             }
+        }
+        if existing?["deleted"]?.boolean == true, try await source.versions(of: version.subject).contains(version.number) {
+            report.problems.append(
+                "\(subject), version \(version.number): it is live in the source, but soft-deleted here. Delete it in the source too, "
+                    + "or delete it here with --permanent and import again")
         }
         if existing == nil { report.imported += 1 } else { report.unchanged += 1 }
         return true
