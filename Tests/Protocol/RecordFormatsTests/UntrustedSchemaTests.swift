@@ -76,6 +76,20 @@ import Testing
         try parsed(.json, "{'pattern':'(?i)^[a-zа-я-]+$'}").validate(after: ArraySlice(quoted("'A-Я'").utf8))
     }
 
+    @Test func namesThatOnlyConfluentsParserAcceptsWork() throws {
+        let text = """
+            syntax='proto3'; package my-db.2024_t; option (x)={200:a-b, c-d:1e-3};
+            message M { .my-db.2024_t.E e=1; } enum E { A=0; B=1; reserved-5 to-1; }
+            """
+        let schema = try parsed(.protobuf, text)
+        for form in try [text, schema.canonicalText, schema.normalizedText(), schema.text(format: "serialized")] {
+            let name = try parsed(.protobuf, form).recordName(after: [0])
+            let json = try decode([0, 8, 1], RecordSchema(type: "PROTOBUF", texts: [quoted(form)]))
+            #expect(name == "my-db.2024_t.M" && json == quoted("{'e':'B'}"))
+        }
+        #expect(failure { try parsed(.protobuf, "message M { optional int32 a-b=1; }") } != nil)
+    }
+
     /// glibc gives a thread 8 MiB, or 2 MiB if the stack limit is unlimited.
     @Test func theDeepestSchemasFitInTheSmallestUsualStack() {
         let done = DispatchSemaphore(value: 0)

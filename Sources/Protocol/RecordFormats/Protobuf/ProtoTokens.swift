@@ -25,9 +25,7 @@ struct ProtoTokens {
                 while index < bytes.count, bytes[index] != first { index += bytes[index] == 0x5C ? 2 : 1 }
                 index += 1
             } else if Self.isOfWord(first) {
-                // The exponent of a number may have a sign.
-                func isSign() -> Bool { first <= 0x39 && bytes[index - 1] | 0x20 == 0x65 && (bytes[index] == 0x2B || bytes[index] == 0x2D) }
-                while index < bytes.count, Self.isOfWord(bytes[index]) || isSign() { index += 1 }
+                while index < bytes.count, Self.continuesWord(bytes, from: start, at: index) { index += 1 }
             }
             guard index <= bytes.count, first != UInt8(ascii: "/") || !bytes[start...].starts(with: "/*".utf8) else {
                 throw error("a comment or a string is not closed", at: start)
@@ -41,13 +39,25 @@ struct ProtoTokens {
         byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7A || byte >= 0x30 && byte <= 0x39 || byte == 0x5F || byte == 0x2E
     }
 
+    /// The exponent of a number may have a sign. As in Confluent's parser, a word may contain hyphens.
+    private static func continuesWord(_ bytes: [UInt8], from start: Int, at index: Int) -> Bool {
+        if bytes[index] == UInt8(ascii: "+") { return bytes[start] <= 0x39 && bytes[index - 1] | 0x20 == 0x65 }
+        guard bytes[index] == UInt8(ascii: "-") else { return isOfWord(bytes[index]) }
+        // After these keywords, it begins a negative number.
+        let word = bytes[start..<index]
+        return !word.elementsEqual("to".utf8) && !word.elementsEqual("reserved".utf8)
+    }
+
     static func isIdentifier(_ text: some StringProtocol) -> Bool {
         text.utf8.first ?? 0 > 0x39 && text.utf8.count <= FormatLimits.nameBytesMax && text.utf8.allSatisfy { isOfWord($0) && $0 != 0x2E }
     }
 
-    /// Identifiers with dots between them, and perhaps one before them.
+    /// Words with dots between them, and perhaps one before them. They need not be identifiers: connectors build packages from the names
+    /// of servers and tables, such as `my-db.2024_orders`, and Confluent's registry and Java accept that.
     static func isName(_ text: String) -> Bool {
-        text.dropFirst(text.hasPrefix(".") ? 1 : 0).split(separator: ".", omittingEmptySubsequences: false).allSatisfy { isIdentifier($0) }
+        guard isOfWord(text.utf8.first ?? 0), text.utf8.allSatisfy({ isOfWord($0) || $0 == 0x2D }) else { return false }
+        let parts: [Substring] = text.dropFirst(text.hasPrefix(".") ? 1 : 0).split(separator: ".", omittingEmptySubsequences: false)
+        return parts.allSatisfy { !$0.isEmpty && $0.utf8.count <= FormatLimits.nameBytesMax }
     }
 
     /// Decimal, octal or hexadecimal.
