@@ -42,6 +42,54 @@ import Testing
         for error in errors { #expect(error?.isOverLimit == true && error?.description.contains("too much work") == true, "\(errors)") }
     }
 
+    @Test func longRunsOfCombiningMarksAreRejectedInEverySpelling() throws {
+        let (plain, escaped) = (nested("\u{301}", "", "\u{323}", 50), nested("\\u0301", "", "\\u0323", 50))
+        let schemas: [(SchemaType, String)] = [
+            (.json, "{'a\(plain)':1}"), (.json, "{'$ref':'#/a\(nested("%CC%81", "", "", 100))'}"), (.avro, "'a\(escaped)'"),
+            (.protobuf, "import 'a\(plain)';"), (.protobuf, "import 'a\(escaped)';"),
+        ]
+        for (type, text) in schemas { #expect(failure { try parsed(type, text) }?.isOverLimit == true) }
+        let schema = try parsed(.json, "{'title':'\(nested("e\u{323}\u{302}", "", "", 100))'}")
+        let (inName, inValue) = (ArraySlice(quoted("{'a\(plain)':1}").utf8), ArraySlice(quoted("{'a':'a\(plain)'}").utf8))
+        #expect(failure { try schema.validate(after: inName) }?.isOverLimit == true)
+        try schema.validate(after: inValue)
+    }
+
+    @Test func aSyntaxErrorNamesItsLine() {
+        let error = failure { try parsed(.avro, "{\r\n'type':'int',\r\n}") }
+        #expect(error?.description == "line 3: invalid JSON at byte 18")
+    }
+
+    @Test func workThatGrowsFasterThanTheTextIsCharged() throws {
+        var limits = SchemaLimits()
+        limits.stepsMax = 20_000
+        let (ranges, zeros) = (nested("1,", "1", "", 200), nested("0", "", "", 4000))
+        let references = (0..<40).map { "{'$ref':'#\(nested("/properties/const", "/properties", "", $0))'}" }.joined(separator: ",")
+        let constants = nested("'properties':{'const':{", "'title':'\(zeros)'", "}}", 40)
+        let schemas: [(SchemaType, String)] = [
+            (.json, "{'pattern':'(?i)\(nested("[a-\u{10FFFF}]", "", "", 10))'}"), (.json, "{'allOf':[\(references)],\(constants)}"),
+            (.protobuf, "message M { extensions \(ranges) [declaration={number:\(zeros)}]; }"),
+        ]
+        for (type, text) in schemas {
+            #expect(failure { try ParsedSchema(type: type, text: quoted(text), limits: limits) }?.isOverLimit == true)
+        }
+        try parsed(.json, "{'pattern':'(?i)^[a-zа-я-]+$'}").validate(after: ArraySlice(quoted("'A-Я'").utf8))
+    }
+
+    @Test func namesThatOnlyConfluentsParserAcceptsWork() throws {
+        let text = """
+            syntax='proto3'; package my-db.2024_t; option (x)={200:a-b, c-d:1e-3};
+            message M { .my-db.2024_t.E e=1; } enum E { A=0; B=1; reserved-5 to-1; }
+            """
+        let schema = try parsed(.protobuf, text)
+        for form in try [text, schema.canonicalText, schema.normalizedText(), schema.text(format: "serialized")] {
+            let name = try parsed(.protobuf, form).recordName(after: [0])
+            let json = try decode([0, 8, 1], RecordSchema(type: "PROTOBUF", texts: [quoted(form)]))
+            #expect(name == "my-db.2024_t.M" && json == quoted("{'e':'B'}"))
+        }
+        #expect(failure { try parsed(.protobuf, "message M { optional int32 a-b=1; }") } != nil)
+    }
+
     /// glibc gives a thread 8 MiB, or 2 MiB if the stack limit is unlimited.
     @Test func theDeepestSchemasFitInTheSmallestUsualStack() {
         let done = DispatchSemaphore(value: 0)
