@@ -31,6 +31,19 @@ struct PlanTests {
         Issue.record("plans come to an end")
     }
 
+    @Test func theRegistrysTopicGrowsWithTheClusterButAnOperatorCanShrinkIt() throws {
+        var image = Self.cluster(1...4, coordinators: [1])
+        Self.addTopic(RegistryTopic.name, 1, factor: 1, to: &image)
+        let all = Set((1...4).map { NodeID($0) })
+        Self.settle(&image, living: all)
+        let topic = try #require(image.topics[RegistryTopic.name])
+        #expect(Set(topic.partitions[0].replicas).count == 3)
+
+        image.replay(.moveReplicas(topic: topic.id, [ReplicaMove(partition: 0, replicas: [NodeID(1)])]))
+        Self.settle(&image, living: all)
+        #expect(image.topics[RegistryTopic.name]?.partitions[0].replicas == [NodeID(1)])
+    }
+
     @Test("a third node makes three coordinators; a fourth changes nothing")
     func coordinatorsGrow() {
         var image = Self.cluster(1...2, coordinators: [1])
