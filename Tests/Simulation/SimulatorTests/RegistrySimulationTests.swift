@@ -65,6 +65,9 @@ import Testing
         try cluster.run(for: .seconds(2))
         let old = try #require(cluster.leader(among: cluster.nodeIDs))
         cluster.isolate(old)
+        let isolatedAt = cluster.world.queue.now
+        #expect(try cluster.request("GET", "/schemas/ids/1?format=serialized", on: old)["schema"] != nil)
+        #expect(cluster.world.queue.now - isolatedAt < 1_000_000_000)
         // This node still takes the old leader for the leader, and must not wait for it.
         #expect(try cluster.register("long", on: old % 3 + 1)["id"]?.integer == 2)
 
@@ -75,6 +78,9 @@ import Testing
         #expect(try cluster.register("int", on: old)["id"]?.integer == 1)
         func isReported() -> Bool { cluster.node(old)?.problems.all.contains { $0.kind == .registryUnavailable } ?? false }
         try cluster.run(until: "the node reports the problem", isReported)
+        let reportedAt = cluster.world.queue.now
+        #expect(try cluster.request("GET", "/subjects/s/versions/1", on: old)["id"]?.integer == 1)
+        #expect(cluster.world.queue.now - reportedAt < 1_000_000_000)
 
         cluster.healNetwork()
         try cluster.run(until: "the problem has ended") { !isReported() }

@@ -39,16 +39,27 @@ final class RegistryHost {
     func serve(_ request: RegistryRequest, from caller: RegistryCaller, respond: @escaping Respond) {
         let call = Call(request: request, caller: caller, deadline: deadline, respond: respond)
         if request.isWrite { return forward(call) }
+        let operation = gate.operation(request, of: caller)
+        if operation.readsKnownSchema { return read(operation, respond: respond) }
         catchUp { [weak self] isCurrent in
             guard let self else { return }
             guard isCurrent else { return serveWithoutLeader(call) }
-            let (operation, clusterID) = (gate.operation(request, of: caller), context.gateway.metadata.clusterID)
-            log.lane.run { respond(operation.response(clusterID: "\(clusterID)")) }
+            read(gate.operation(request, of: caller), respond: respond)
         }
     }
 
+    private func read(_ operation: RegistryOperation, respond: @escaping Respond) {
+        let clusterID = context.gateway.metadata.clusterID
+        log.lane.run { respond(operation.response(clusterID: "\(clusterID)")) }
+    }
+
     func catchUp(done: @escaping (Bool) -> Void) {
-        follower.catchUp(until: deadline) { [weak self] outcome in
+        // The full wait is meant for an election. In a longer outage it would delay each reference of a schema, and each Produce request
+        // with an unknown id, together with the later requests of its connection.
+        let (now, waitMax) = (runtime.now, context.limits.schemaRegistry.waitMax)
+        let outage: Duration = follower.trouble.map { now - $0.since } ?? .zero
+        let wait: Duration = outage > waitMax ? waitMax / 10 : waitMax
+        follower.catchUp(until: now + wait) { [weak self] outcome in
             switch outcome {
             case .current: done(true)
             // A restore may be about to create the topic, and "not found" is final for a client.

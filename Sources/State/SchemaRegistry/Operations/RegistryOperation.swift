@@ -25,15 +25,22 @@ package struct RegistryOperation: Sendable {
     /// The response, if it is cheap and an outdated image cannot make it wrong: an id never changes its schema.
     package func immediateResponse() -> RegistryResponse? {
         if case .constant(let body) = request.route { return RegistryResponse(body) }
-        guard request["format"] == nil, !request.flag("fetchMaxId") else { return nil }
+        guard request["format"] == nil else { return nil }
         do {
-            return try SchemaQueries(self).certainSchema().map { RegistryResponse($0) }
+            let queries = SchemaQueries(self)
+            return try queries.certainSchema().map { RegistryResponse(try queries.json($0)) }
         } catch {
             return RegistryResponse(failure: error)
         }
     }
 
-    /// The response to a read, from an image that is up to date.
+    /// Whether it is a look-up of a known id, which needs no leader. Converting the schema to a `format` still needs a worker thread.
+    package var readsKnownSchema: Bool {
+        guard case .success(let schema) = Result(catching: { try SchemaQueries(self).certainSchema() }) else { return false }
+        return schema != nil
+    }
+
+    /// The response to a read. The image must be up to date, unless ``readsKnownSchema``.
     package func response(clusterID: String) -> RegistryResponse {
         do { return RegistryResponse(try decide(clusterID: clusterID).body) } catch { return RegistryResponse(failure: error) }
     }

@@ -12,14 +12,15 @@ struct SchemaQueries {
 
     init(_ operation: RegistryOperation) { self.operation = operation }
 
-    /// See ``RegistryOperation/immediateResponse()``.
-    func certainSchema() throws -> String? {
+    /// The requested schema, if the client may read it and a newer image would return the same.
+    func certainSchema() throws -> StoredSchema? {
+        guard !request.flag("fetchMaxId") else { return nil }
         let entry: RegistryImage.Entry?
         switch request.route {
         case .schema(let id, .whole):
             let subject = try hint()
             guard let found = image.schemas[ContextID(context: subject.context, id: id)] else { return nil }
-            if !subject.isContext { return has(id, subject) && operation.access.has(.read, on: subject) ? try json(found.schema) : nil }
+            if !subject.isContext { return has(id, subject) && operation.access.has(.read, on: subject) ? found.schema : nil }
             entry = found
         case .guid(let guid, listsIDs: false): entry = entries(of: guid).first?.entry
         default: entry = nil
@@ -27,7 +28,7 @@ struct SchemaQueries {
         guard let entry, entry.uses.prefix(Self.quickUsesMax).contains(where: { operation.access.has(.read, on: $0.subject) }) else {
             return nil
         }
-        return try json(entry.schema)
+        return entry.schema
     }
 
     func schema(_ id: Int32, _ part: RegistryRoute.SchemaPart) throws -> String {
@@ -66,7 +67,7 @@ struct SchemaQueries {
         (image.ids[guid] ?? []).sorted().compactMap { id in image.schemas[id].map { (id, $0) } }
     }
 
-    private func json(_ schema: StoredSchema, maxID: Int32? = nil) throws -> String {
+    func json(_ schema: StoredSchema, maxID: Int32? = nil) throws -> String {
         let maximum = maxID.map { #""maxId":\#($0),"# } ?? ""
         return #"{"guid":"\#(schema.guid)",\#(maximum)\#(try operation.content(of: schema).members)}"#
     }
