@@ -7,6 +7,7 @@ import pytest
 from confluent_kafka import KafkaError, Producer
 
 from harness.archive import archiving_node
+from harness.batches import batch
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.node import Node
@@ -68,6 +69,9 @@ def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cl
     assert call(second, "GET", f"/schemas/ids/{lost}")["schema"] == record("lost")
     write(first, "t", [framed(lost, b"\2")])
     until("an unknown id gets a retriable error", lambda: produce(first, lost + 1) == KafkaError.NOT_ENOUGH_REPLICAS)
+    follower = second if cluster.leader("t", 0, told_by=first) is first else first
+    with Wire(follower.host, follower.port) as wire:
+        assert wire.produce("t", 0, batch([framed(lost + 1, b"\2")]))[0] == KafkaError.NOT_LEADER_FOR_PARTITION
     shutil.rmtree(third.directory / "data")
     third.launch()
     until("the topic is recovered", lambda: f"{TOPIC}-0: recovered" in first.martlet("cluster", "recover", "--execute", status=None))

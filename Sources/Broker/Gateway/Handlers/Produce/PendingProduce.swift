@@ -205,6 +205,11 @@ final class PendingProduce {
     private func postpone(_ batch: AppendBatch, for target: Target) {
         let (group, place) = (target.group, target.place)
         handler.partitions.post(to: handler.localNode.owner(of: group)) { $0.engine.noteRejected(batch, in: group) }
+        // A node that is cut off has lost the partition too. After NOT_ENOUGH_REPLICAS a client would not look for the new leader.
+        guard handler.liveCluster.leader(of: group)?.node == handler.localNode.id else {
+            failPartition(place.0, place.1, .notLeaderOrFollower)
+            return nameLeader(of: group, at: place)
+        }
         failPartition(place.0, place.1, .notEnoughReplicas)
         response.responses[place.0].partitionResponses[place.1].errorMessage =
             "The records cannot be validated: the schema registry is unavailable"
