@@ -85,6 +85,16 @@ import Testing
         #expect(try registry.call("GET /contexts").text == #"[".",".eu"]"#)
     }
 
+    @Test func aDeserializerFindsTheVersionAndTheReferencesOfASchemaInAnotherContext() throws {
+        try registry.register(":.eu:s", first)
+        try registry.register(":.eu:u", user, reference)
+        #expect(try registry.post("/subjects/u", user, reference).version == 1)
+        #expect(try registry.call("GET /subjects/s/versions/1").json["subject"]?.string == ":.eu:s")
+        #expect(try codes("GET /subjects/:.us:s/versions/1", "DELETE /subjects/u/versions/1") == [40401, 40401])
+        registry.restrict(to: [(.read, "s")])
+        #expect(try codes("GET /subjects/s/versions/1") == [40401])
+    }
+
     @Test func anImportKeepsIDsVersionsAndTextAndCanBeRepeated() throws {
         try registry.register("other", second)
         #expect(try registry.register("s", first, #""id":50,"#).code == 42205)

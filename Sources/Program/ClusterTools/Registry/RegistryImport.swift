@@ -136,7 +136,9 @@ package final class RegistryImport {
         }
         let (subject, wanted) = (renamed(version.subject), body(version.json, references))
         let path = "\(RegistryClient.path("subjects", subject))/versions"
-        let existing = try await target.find("\(path)/\(version.number)?deleted=true")
+        var existing = try await target.find("\(path)/\(version.number)?deleted=true")
+        // For an unqualified subject, a registry also searches the other contexts.
+        if !subject.hasPrefix(":."), existing?["subject"]?.string?.hasPrefix(":.") == true { existing = nil }
         if existing.map({ body($0, $0["references"]?.items ?? []) }) != wanted {
             try await unlock(subject)
             guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else {

@@ -1,5 +1,6 @@
 import Authorization
 package import Environment
+import KafkaProtocol
 import RecordFormats
 
 /// One request, decided on one image. Except for ``immediateResponse()``, that may take long, and belongs on a worker thread.
@@ -71,9 +72,11 @@ package struct RegistryOperation: Sendable {
         case .schema(let id, let part): body = try schemas.schema(id, part)
         case .guid(let guid, let listsIDs): body = try schemas.schema(guid, listsIDs: listsIDs)
         case .versions(let subject): body = try subjects.versions(of: resolve(subject, for: .describe))
-        case .version(let subject, let number, let part): body = try subjects.version(number, of: resolve(subject, for: .read), part)
+        case .version(let subject, let number, let part):
+            let named = try resolve(subject, for: .read)
+            body = try subjects.version(number, of: number == nil ? named : searchContexts(for: named), part)
         case .latestWithMetadata(let subject): body = try subjects.latestWithMetadata(of: resolve(subject, for: .read))
-        case .lookUp(let subject): body = try subjects.lookUp(in: resolve(subject, for: .read, or: .write))
+        case .lookUp(let subject): body = try subjects.lookUp(in: searchContexts(for: resolve(subject, for: .read, or: .write)))
         case .checkSubject(let subject): body = try CompatibilityCheck(self, resolve(subject, for: .read, or: .write)).verdict()
         case .checkVersion(let subject, let number):
             body = try CompatibilityCheck(self, resolve(subject, for: .read, or: .write)).verdict(against: number)
@@ -99,6 +102,13 @@ package struct RegistryOperation: Sendable {
             try access.require(operation, on: subject)
         }
         return target
+    }
+
+    /// A deserializer that has found an id in another context asks for its version and its references without naming that context.
+    private func searchContexts(for subject: Subject) -> Subject {
+        guard subject.context == Subject.defaultContext, image.versions(of: subject, withDeleted: true).isEmpty else { return subject }
+        let others = image.contexts.map { Subject(subject.name.text, in: $0) }
+        return others.first { !image.versions(of: $0, withDeleted: true).isEmpty && access.shows($0, for: .read) } ?? subject
     }
 
     func requireWritable(_ subject: Subject) throws {
