@@ -64,6 +64,13 @@ import Testing
         #expect(try codes("GET /schemas/ids/1") == [40403])
     }
 
+    @Test func versionMinusOneMakesAnOlderSchemaTheLatestAgain() throws {
+        for schema in [first, second] { try registry.register("s", schema) }
+        #expect(try registry.register("s", first).version == 1)
+        for _ in 1...2 { #expect(try registry.register("s", first, #""version":-1,"#).version == 3) }
+        #expect(try registry.call("GET /subjects/s/versions/latest").id == 1)
+    }
+
     @Test func aReferenceIsPinnedAndKeepsItsTarget() throws {
         #expect(try registry.register("u", user, reference).code == 42201)
         try registry.register("s", first)

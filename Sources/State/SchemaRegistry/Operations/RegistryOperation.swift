@@ -52,6 +52,7 @@ package struct RegistryOperation: Sendable {
         switch request.route {
         case .schema(_, .whole), .schema(_, .schema), .guid(_, listsIDs: false), .version(_, _?, .whole), .version(_, _?, .schema), .lookUp,
             .register:
+            guard case .success(false) = Result(catching: { try request.demandsLatestVersion() }) else { return nil }
             guard case .success(let change) = Result(catching: { try decide() }), change.records.isEmpty else { return nil }
             return RegistryResponse(change.body)
         default: return nil

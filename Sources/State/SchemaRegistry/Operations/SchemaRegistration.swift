@@ -25,8 +25,9 @@ struct SchemaRegistration {
             if let id = schema.id { return try importing(schema, as: id) }
         }
         let (schema, live) = (try SubmittedSchema(operation, subject), image.versions(of: subject))
+        let candidates = try operation.request.demandsLatestVersion() ? Array(live.suffix(1)) : live
         // This works in every mode, because serializers register their schema whenever they start.
-        if let known = try schema.match(among: live.filter { $0.number == schema.version ?? $0.number }) {
+        if let known = try schema.match(among: candidates.filter { $0.number == schema.version ?? $0.number }) {
             if let id = schema.id, id != known.schema.id {
                 throw RegistryError(.idMismatch, "The schema is already registered with id \(known.schema.id), not \(id)")
             }

@@ -80,6 +80,9 @@ package struct RegistryRequest: Sendable {
         return all.dropFirst(max(0, offset)).prefix(limit > 0 ? limit : all.count)
     }
 
+    /// With version -1, a registration makes its schema the latest, even if an older version has it.
+    func demandsLatestVersion() throws -> Bool { try isWrite && json()["version"]?.int32 == -1 }
+
     func json() throws -> JSONValue {
         let json: JSONValue
         do {
