@@ -1,6 +1,7 @@
 """Confluent's serializers against the built-in registry, the validation of their records, and decoding without configuration."""
 
 import json
+import socket
 import subprocess
 from collections.abc import Callable, Iterator
 
@@ -120,6 +121,14 @@ def test_the_port_rejects_browsers_of_other_sites_and_oversized_bodies(node: Nod
     call(node, "GET", "/subjects", status=403, headers={"Host": "site.example.com"})
     assert call(node, "POST", "/subjects/s/versions", {"schema": " " * (3 << 20)}, status=422)["error_code"] == 42209
     assert 'martlet_schema_registry_requests_total{status="415"} 1' in ask(node, "/metrics")[1]
+
+
+def test_a_client_that_expects_status_100_need_not_wait(node: Node) -> None:
+    with socket.create_connection((node.host, int(url(node).rpartition(":")[2])), DEADLINE) as client, client.makefile("rb") as response:
+        client.sendall(b"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n")
+        assert response.readline() == b"HTTP/1.1 100 Continue\r\n"
+        client.sendall(b"{}")
+        assert response.read().startswith(b"\r\nHTTP/1.1 200")
 
 
 def test_nothing_is_stored_before_the_feature_level(new_node: Callable[..., Node]) -> None:

@@ -74,7 +74,7 @@ def test_a_providers_token_names_the_user(new_node: Callable[..., Node], tmp_pat
     keys.write_text(provider.public)
     tokens = {"jwks.endpoint.url": keys.as_uri(), "expected.audience": AUDIENCE, "expected.issuer": ISSUER}
     node = new_node({**REGISTRY, **CONFIG, "sasl.enabled.mechanisms": "OAUTHBEARER", **{f"sasl.oauthbearer.{k}": v for k, v in tokens.items()}})
-    for token, status in ((provider.token("root"), 200), (provider.token("bob"), 403), (provider.token("root", lasts=-3600), 401)):
+    for token, status in ((provider.token("root", groups="g" * 10_000), 200), (provider.token("bob"), 403), (provider.token("root", lasts=-3600), 401)):
         call(node, "PUT", "/config", {"compatibility": "FULL"}, status=status, headers={"Authorization": f"Bearer {token}"})
 
 

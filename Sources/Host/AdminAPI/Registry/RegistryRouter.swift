@@ -25,6 +25,8 @@ final class RegistryRouter: HTTPRouter {
         // Leave most descriptors to Kafka's clients and to segment files.
         limits.connectionsMax = min(1024, max(limits.connectionsMax, gateway.localNode.limits.recordLog.descriptorsMax / 8))
         limits.bodyBytesMax = gateway.localNode.limits.schemaRegistry.requestBytesMax
+        // An OAuth token may have 64 KiB, as on a Kafka listener.
+        (limits.headerBytesMax, limits.headBytesMax) = (65 << 10, 80 << 10)
         (self.limits, self.loop, self.gateway, hosts) = (limits, loop, gateway, configuration.hosts)
         logins = RequestLogins(listener: configuration.listener, of: gateway)
         slots = NIOLoopBoundBox.makeBoxSendingValue(AdminSlots(), eventLoop: loop)
