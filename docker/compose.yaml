@@ -12,7 +12,7 @@
 #   docker compose -f docker/compose.yaml up --wait
 #
 # Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.
-# The schema registry is at https://127.0.0.1:8081, 8082 and 8083, and for containers at https://martlet-1:8081 and so on.
+# The schema registry is at https://127.0.0.1:9096, 9106 and 9116, and for containers at https://martlet-1:8081 and so on.
 # Without TLS: docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up
 # With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
@@ -81,7 +81,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_1:-9093},DOCKER://martlet-1:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-1.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-1.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_1:-9093}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_1:-8081}:8081"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_1:-9093}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_1:-9096}:8081"]
     volumes: ["data-1:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   martlet-2:
@@ -92,7 +92,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_2:-9103},DOCKER://martlet-2:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-2.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-2.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_2:-9103}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_2:-8082}:8081"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_2:-9103}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_2:-9106}:8081"]
     volumes: ["data-2:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   martlet-3:
@@ -103,7 +103,7 @@ services:
       MARTLET_ADVERTISED: HOST://${MARTLET_HOST:-127.0.0.1}:${MARTLET_PORT_3:-9113},DOCKER://martlet-3:9092
       MARTLET_TLS_CERTIFICATE: /etc/martlet/tls/node-3.pem
       MARTLET_TLS_KEY: /etc/martlet/tls/node-3.key
-    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_3:-9113}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_3:-8083}:8081"]
+    ports: ["${MARTLET_BIND:-127.0.0.1}:${MARTLET_PORT_3:-9113}:9093", "${MARTLET_BIND:-127.0.0.1}:${REGISTRY_PORT_3:-9116}:8081"]
     volumes: ["data-3:/var/lib/martlet", "tls:/etc/martlet/tls:ro"]
 
   prometheus:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import requests
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
@@ -89,6 +90,8 @@ def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(
         docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE)
         docker(*compose, "cp", "martlet-1:/etc/martlet/tls/ca.pem", scratch)
         docker(*compose, "exec", "-T", "martlet-1", "martlet", "topics", "create", "orders", "--partitions", "6")
+        for port in (9096, 9106, 9116):
+            assert "AVRO" in requests.get(f"https://127.0.0.1:{port}/schemas/types", verify=str(scratch / "ca.pem"), timeout=DEADLINE).json()
         consumer = Consumer({**nodes[1], "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
         stack.callback(consumer.close)
         consumer.subscribe(["orders"], on_assign=lambda _, partitions: assignments.append(partitions))
