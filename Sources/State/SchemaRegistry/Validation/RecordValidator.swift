@@ -93,7 +93,7 @@ package struct RecordValidator {
         }
         let subject = try image.target(of: Subject(name, in: Subject.defaultContext))
         guard let schema = schema(id, of: subject) else {
-            throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)'")
+            throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)' in the built-in registry")
         }
         if rules.checksPayloads {
             try parser.parsed(schema, in: image).validate(after: ArraySlice(framing), payload: payload.map { ArraySlice($0) })
