@@ -68,7 +68,8 @@ final class AdminConnection: ChannelDuplexHandler {
             if isOfConsole, !isResponding { close(context, in: router.limits.idleMax) }
             isOfConsole = request.isForConsole
             partial = (request, head)
-            if head.headers.first(name: "Expect")?.lowercased() == "100-continue", head.version == .http1_1, !isResponding, waiting.isEmpty {
+            if head.headers.first(name: "Expect")?.lowercased() == "100-continue", head.version == .http1_1, !isResponding, waiting.isEmpty
+            {
                 context.writeAndFlush(wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
             }
         case .body(var bytes):
