@@ -1,3 +1,4 @@
+import Environment
 package import KafkaProtocol
 
 /// The topic that holds the state of the built-in schema registry. It is not `_schemas`, which an outside registry may use beside it.
@@ -19,6 +20,18 @@ package enum RegistryTopic {
         if defaults.hasArchive { configs.append(archiving) }
         let replicas = min(max(3, defaults.replicationFactor), Int16(clamping: image.nodesForReplicas.count))
         return TopicCreation(name: name, id: id, partitions: 1, replicationFactor: replicas, configs: configs)
+    }
+
+    /// The topic grows to three replicas with the cluster, because no operator has chosen its replication factor. Once it
+    /// has been reassigned, it grows only together with the coordinators, so that an operator can lower the factor to remove nodes.
+    static func growth(in image: MetadataImage, onto targets: [NodeID]) -> [MetadataCommand] {
+        guard targets.count >= 3, let topic = image.topics[name], let partition = topic.partitions.first,
+            partition.replicas.count < 3, partition.replicas.allSatisfy(targets.contains),
+            image.firstReplicas[partition.group] == nil || (image.shards?.replicas.count ?? 0) < 3
+        else { return [] }
+        var replicas = partition.replicas
+        while replicas.count < 3, let other = image.successor(of: nil, in: replicas, among: targets, [:]) { replicas.append(other) }
+        return [.moveReplicas(topic: topic.id, [ReplicaMove(partition: 0, replicas: replicas)])]
     }
 
     package static let archiving = ConfigUpdate(name: TopicConfigs.remoteStorageEnable.name, value: "true")

@@ -17,19 +17,7 @@ extension MetadataImage {
             if replicas != placement.replicas { commands.append(.placeShards(ShardPlacement(count: placement.count, replicas: replicas))) }
         }
         if let placement = nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
-        return commands + registryGrowth(targets) + departures(targets)
-    }
-
-    /// The schema registry's topic grows to three replicas with the cluster, because no operator has chosen its replication factor. Once it
-    /// has been reassigned, it grows only together with the coordinators, so that an operator can lower the factor to remove nodes.
-    private func registryGrowth(_ targets: [NodeID]) -> [MetadataCommand] {
-        guard targets.count >= 3, let topic = topics[RegistryTopic.name], let partition = topic.partitions.first,
-            partition.replicas.count < 3, partition.replicas.allSatisfy(targets.contains),
-            firstReplicas[partition.group] == nil || (shards?.replicas.count ?? 0) < 3
-        else { return [] }
-        var replicas = partition.replicas
-        while replicas.count < 3, let other = successor(of: nil, in: replicas, among: targets, [:]) { replicas.append(other) }
-        return [.moveReplicas(topic: topic.id, [ReplicaMove(partition: 0, replicas: replicas)])]
+        return commands + RegistryTopic.growth(in: self, onto: targets) + departures(targets)
     }
 
     /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
@@ -70,7 +58,7 @@ extension MetadataImage {
 
     /// The node that takes over a replica: in a rack that the partition's other replicas do not use if possible, and with the fewest
     /// replicas.
-    private func successor(of leaving: NodeID?, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
+    func successor(of leaving: NodeID?, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
         let racks = Set(replicas.filter { $0 != leaving }.compactMap { nodes[$0]?.rack })
         func rank(_ node: NodeID) -> (Int, Int, NodeID) {
             (nodes[node]?.rack.map(racks.contains) ?? false ? 1 : 0, load[node] ?? 0, node)
