@@ -64,6 +64,13 @@ import Testing
         #expect(try codes("GET /schemas/ids/1") == [40403])
     }
 
+    @Test func versionMinusOneMakesAnOlderSchemaTheLatestAgain() throws {
+        for schema in [first, second] { try registry.register("s", schema) }
+        #expect(try registry.register("s", first).version == 1)
+        for _ in 1...2 { #expect(try registry.register("s", first, #""version":-1,"#).version == 3) }
+        #expect(try registry.call("GET /subjects/s/versions/latest").id == 1)
+    }
+
     @Test func aReferenceIsPinnedAndKeepsItsTarget() throws {
         #expect(try registry.register("u", user, reference).code == 42201)
         try registry.register("s", first)
@@ -83,6 +90,16 @@ import Testing
         #expect(try registry.call("GET /schemas/ids/1?subject=t").json["schema"]?.string == second)
         #expect(try registry.call("GET /subjects").text == #"["s",":.eu:t"]"#)
         #expect(try registry.call("GET /contexts").text == #"[".",".eu"]"#)
+    }
+
+    @Test func aDeserializerFindsTheVersionAndTheReferencesOfASchemaInAnotherContext() throws {
+        try registry.register(":.eu:s", first)
+        try registry.register(":.eu:u", user, reference)
+        #expect(try registry.post("/subjects/u", user, reference).version == 1)
+        #expect(try registry.call("GET /subjects/s/versions/1").json["subject"]?.string == ":.eu:s")
+        #expect(try codes("GET /subjects/:.us:s/versions/1", "DELETE /subjects/u/versions/1") == [40401, 40401])
+        registry.restrict(to: [(.read, "s")])
+        #expect(try codes("GET /subjects/s/versions/1") == [40401])
     }
 
     @Test func anImportKeepsIDsVersionsAndTextAndCanBeRepeated() throws {

@@ -17,7 +17,7 @@ extension MetadataImage {
             if replicas != placement.replicas { commands.append(.placeShards(ShardPlacement(count: placement.count, replicas: replicas))) }
         }
         if let placement = nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
-        return commands + departures(targets)
+        return commands + RegistryTopic.growth(in: self, onto: targets) + departures(targets)
     }
 
     /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
@@ -58,7 +58,7 @@ extension MetadataImage {
 
     /// The node that takes over a replica: in a rack that the partition's other replicas do not use if possible, and with the fewest
     /// replicas.
-    private func successor(of leaving: NodeID, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
+    func successor(of leaving: NodeID?, in replicas: [NodeID], among targets: [NodeID], _ load: [NodeID: Int]) -> NodeID? {
         let racks = Set(replicas.filter { $0 != leaving }.compactMap { nodes[$0]?.rack })
         func rank(_ node: NodeID) -> (Int, Int, NodeID) {
             (nodes[node]?.rack.map(racks.contains) ?? false ? 1 : 0, load[node] ?? 0, node)

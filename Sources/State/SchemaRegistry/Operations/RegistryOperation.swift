@@ -1,5 +1,6 @@
 import Authorization
 package import Environment
+import KafkaProtocol
 import RecordFormats
 
 /// One request, decided on one image. Except for ``immediateResponse()``, that may take long, and belongs on a worker thread.
@@ -25,15 +26,22 @@ package struct RegistryOperation: Sendable {
     /// The response, if it is cheap and an outdated image cannot make it wrong: an id never changes its schema.
     package func immediateResponse() -> RegistryResponse? {
         if case .constant(let body) = request.route { return RegistryResponse(body) }
-        guard request["format"] == nil, !request.flag("fetchMaxId") else { return nil }
+        guard request["format"] == nil else { return nil }
         do {
-            return try SchemaQueries(self).certainSchema().map { RegistryResponse($0) }
+            let queries = SchemaQueries(self)
+            return try queries.certainSchema().map { RegistryResponse(try queries.json($0)) }
         } catch {
             return RegistryResponse(failure: error)
         }
     }
 
-    /// The response to a read, from an image that is up to date.
+    /// Whether it is a look-up of a known id, which needs no leader. Converting the schema to a `format` still needs a worker thread.
+    package var readsKnownSchema: Bool {
+        guard case .success(let schema) = Result(catching: { try SchemaQueries(self).certainSchema() }) else { return false }
+        return schema != nil
+    }
+
+    /// The response to a read. The image must be up to date, unless ``readsKnownSchema``.
     package func response(clusterID: String) -> RegistryResponse {
         do { return RegistryResponse(try decide(clusterID: clusterID).body) } catch { return RegistryResponse(failure: error) }
     }
@@ -44,6 +52,7 @@ package struct RegistryOperation: Sendable {
         switch request.route {
         case .schema(_, .whole), .schema(_, .schema), .guid(_, listsIDs: false), .version(_, _?, .whole), .version(_, _?, .schema), .lookUp,
             .register:
+            guard case .success(false) = Result(catching: { try request.demandsLatestVersion() }) else { return nil }
             guard case .success(let change) = Result(catching: { try decide() }), change.records.isEmpty else { return nil }
             return RegistryResponse(change.body)
         default: return nil
@@ -64,9 +73,11 @@ package struct RegistryOperation: Sendable {
         case .schema(let id, let part): body = try schemas.schema(id, part)
         case .guid(let guid, let listsIDs): body = try schemas.schema(guid, listsIDs: listsIDs)
         case .versions(let subject): body = try subjects.versions(of: resolve(subject, for: .describe))
-        case .version(let subject, let number, let part): body = try subjects.version(number, of: resolve(subject, for: .read), part)
+        case .version(let subject, let number, let part):
+            let named = try resolve(subject, for: .read)
+            body = try subjects.version(number, of: number == nil ? named : searchContexts(for: named), part)
         case .latestWithMetadata(let subject): body = try subjects.latestWithMetadata(of: resolve(subject, for: .read))
-        case .lookUp(let subject): body = try subjects.lookUp(in: resolve(subject, for: .read, or: .write))
+        case .lookUp(let subject): body = try subjects.lookUp(in: searchContexts(for: resolve(subject, for: .read, or: .write)))
         case .checkSubject(let subject): body = try CompatibilityCheck(self, resolve(subject, for: .read, or: .write)).verdict()
         case .checkVersion(let subject, let number):
             body = try CompatibilityCheck(self, resolve(subject, for: .read, or: .write)).verdict(against: number)
@@ -92,6 +103,13 @@ package struct RegistryOperation: Sendable {
             try access.require(operation, on: subject)
         }
         return target
+    }
+
+    /// A deserializer that has found an id in another context asks for its version and its references without naming that context.
+    private func searchContexts(for subject: Subject) -> Subject {
+        guard subject.context == Subject.defaultContext, image.versions(of: subject, withDeleted: true).isEmpty else { return subject }
+        let others = image.contexts.map { Subject(subject.name.text, in: $0) }
+        return others.first { !image.versions(of: $0, withDeleted: true).isEmpty && access.shows($0, for: .read) } ?? subject
     }
 
     func requireWritable(_ subject: Subject) throws {
