@@ -103,6 +103,14 @@ def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(
         assert queue.consume("--max", "1") == ["v0"]
 
 
+def test_consume_releases_each_record_only_once(martlet: Node) -> None:
+    queue = Queue(martlet)
+    assert "needs --max" in martlet.martlet("consume", queue.name, "--share-group", queue.name, "--acknowledge", "release", status=64)
+    assert len(queue.consume("--max", "100", "--acknowledge", "release")) == 6
+    [partition] = queue.json("unfinished")
+    assert partition["lag"] == 6 and {row["deliveryCount"] for row in partition["unfinished"]} == {1}
+
+
 def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: Callable[..., Node]) -> None:
     node = new_node(CONFIG)
     add_users(node)

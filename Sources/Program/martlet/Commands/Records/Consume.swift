@@ -151,6 +151,11 @@ struct Consume: AsyncParsableCommand {
         if groupID != nil || last != nil || regex || choice.namesPartitions || window.until != nil {
             throw ValidationError("--share-group excludes --group, --last, --regex, --partition and --until")
         }
+        if acknowledge == .release, follow || (max ?? count) == nil {
+            throw ValidationError(
+                "--acknowledge release needs --max and excludes --follow, because each release counts towards the record's delivery "
+                    + "limit. To only look at records, omit --share-group")
+        }
         if window.from != nil || isolation == .committed || readCommitted {
             throw ValidationError(
                 "a share group has its own start and isolation level: set share.auto.offset.reset or share.isolation.level with "

@@ -44,6 +44,9 @@ final class ShareReader: Sendable {
         let consumer = try KafkaShareConsumer(client, group: group, topics: topics, options: options)
         var (isDone, lastRecord) = (false, ContinuousClock.now)
         let wanted = printer.left
+        // These are released at the end. Otherwise they would come back at once, and fail at the delivery limit.
+        var held: [ShareRecord] = []
+        let follows = follows && outcome != .release
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 let records = try await consumer.poll(wait: .milliseconds(200), limit: isLimited ? printer.left : nil)
@@ -52,13 +55,17 @@ final class ShareReader: Sendable {
                     continue
                 }
                 try await printer.print(records.map(\.record))
-                await consumer.acknowledge(records, as: outcome)
+                if outcome == .release { held += records } else { await consumer.acknowledge(records, as: outcome) }
                 (isDone, lastRecord) = (printer.left == 0, .now)
                 do throws(KafkaClientError) { try await consumer.commit() } catch {
                     let problem = "some printed records may be delivered again: \(error)"
                     if isDone { throw KafkaClientError.invalid(problem) }
                     Console.note(problem)
                 }
+            }
+            if !held.isEmpty {
+                await consumer.acknowledge(held, as: .release)
+                try await consumer.commit()
             }
         } catch {
             await consumer.close()
@@ -81,7 +88,9 @@ final class ShareReader: Sendable {
         guard idle > Self.patience || all.allSatisfy({ $0.lag ?? .max <= $0.acquired + $0.waiting + $0.archiving }) else { return false }
         // A fetch of this member may have acquired them a moment ago.
         if all.contains(where: { $0.acquired > 0 }), idle < .seconds(1) { return false }
-        if let lag = all.lag, lag > 0 { Console.note("the group's lag is still \(lag): those records wait, or belong to other members") }
+        if let lag = all.lag, lag > 0, outcome != .release {
+            Console.note("the group's lag is still \(lag): those records wait, or belong to other members")
+        }
         return true
     }
 }
