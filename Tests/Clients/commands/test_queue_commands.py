@@ -29,7 +29,7 @@ class Queue:
         node.martlet("topics", "create", self.name, "--partitions", "1")
         node.martlet("produce", self.name, "-K:", stdin="".join(f"k{number}:v{number}\n" for number in range(6)))
         self.groups("configure", "--dead-letter-topic", f"dlq.{self.name}", *(f"--config={setting}" for setting in settings))
-        self.groups("reset-offsets", "--share", "--topic", self.name, "--to-earliest", "--execute")
+        assert "--share is implied" in self.groups("reset-offsets", "--topic", self.name, "--to-earliest", "--execute")
 
     def groups(self, command: str, *words: str, status: int = 0) -> str:
         return self.node.martlet("groups", command, self.name, *words, status=status)

@@ -185,6 +185,21 @@ package struct GroupConfigAdmin: Sendable {
         try await client.configs(ConfigResource.group, group, about: "the settings of group \(group)", at: .controller)
     }
 
+    /// Whether a setting of share groups is set for the group. False if the server has no share groups, or the user may not know.
+    package func hasShareSettings() async throws(KafkaClientError) -> Bool {
+        guard try await client.version(of: ShareGroupDescribeRequest.self, at: .coordinator(group)) != nil else { return false }
+        do throws(KafkaClientError) {
+            // The coordinator can respond while the cluster has no controller.
+            let all = try await client.configs(
+                ConfigResource.group, group, about: "the settings of group \(group)", at: .coordinator(group))
+            let own = all.filter { $0.configSource == Self.ownSource }
+            return own.contains { $0.name.hasPrefix("share.") || $0.name.hasPrefix("errors.deadletterqueue.") }
+        } catch {
+            guard error.code == .groupAuthorizationFailed else { throw error }
+            return false
+        }
+    }
+
     package func alter(_ changes: [ConfigChange]) async throws(KafkaClientError) {
         try await client.alterConfigs(ConfigResource.group, group, about: "group \(group)", changes)
     }

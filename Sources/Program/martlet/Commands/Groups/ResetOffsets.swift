@@ -115,7 +115,7 @@ struct ResetOffsets: AsyncParsableCommand {
             try GroupMessages.requireNoMembers(description, to: "resetting offsets")
             // These two start from the group's offsets, so they cannot be meant for a new group.
             let creation = try await GroupCreation(of: description, create: allTopics || shiftBy != nil ? false : create, client)
-            let positions = try GroupPositions(of: description, asShare: share, client)
+            let positions = try await findPositions(of: description, client)
             let committed = try await positions.current()
             if description.isShare { Console.note(GroupPositions.shareWarning) }
             let places = try await places(target, committed, client)
@@ -135,11 +135,21 @@ struct ResetOffsets: AsyncParsableCommand {
         }
     }
 
+    /// A consumer group under the name of a configured queue would lock the queue's workers out.
+    private func findPositions(of description: GroupDescription, _ client: KafkaClient) async throws -> GroupPositions {
+        var asShare = share
+        if !share, !description.exists {
+            asShare = try await GroupConfigAdmin(client, group: group).hasShareSettings()
+            if asShare { Console.note("group \(group.plain()) has the settings of a share group, so --share is implied") }
+        }
+        return try GroupPositions(of: description, asShare: asShare, client)
+    }
+
     private func copy(from source: String) async throws {
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
             let copy = try await OffsetCopy(from: source, to: group, topics: topics, client)
-            let positions = try GroupPositions(of: description, asShare: share, client)
+            let positions = try await findPositions(of: description, client)
             if description.isShare { Console.note(GroupPositions.shareWarning) }
             try GroupMessages.requireNoMembers(description, to: "copying offsets")
             let creation = try await GroupCreation(of: description, create: create, client)
