@@ -111,6 +111,18 @@ def test_consume_releases_each_record_only_once(martlet: Node) -> None:
     assert partition["lag"] == 6 and {row["deliveryCount"] for row in partition["unfinished"]} == {1}
 
 
+def test_start_offsets_are_exported_imported_and_copied(martlet: Node) -> None:
+    queue, imported, plain = Queue(martlet), fresh("imported"), fresh("plain")
+    queue.consume("--max", "2")
+    [line] = [line for line in queue.groups("export").splitlines() if line.startswith("{")]
+    assert line in martlet.martlet("groups", "export", "--all")
+    assert "use JSON" in queue.groups("export", "--format", "csv", status=1)
+    martlet.martlet("groups", "import", "--group", imported, "--execute", stdin=line)
+    assert queue.consume("--max", "1", group=imported) == ["v2"]
+    martlet.martlet("groups", "reset-offsets", plain, "--to-group", queue.name, "--execute")
+    assert martlet.martlet("groups", "export", plain, "--format", "csv") == f"{queue.name},0,2\n"
+
+
 def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: Callable[..., Node]) -> None:
     node = new_node(CONFIG)
     add_users(node)

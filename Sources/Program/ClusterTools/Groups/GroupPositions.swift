@@ -4,14 +4,20 @@ package import KafkaClient
 package struct GroupPositions {
     package static let shareWarning = "this forgets which records are acknowledged or have failed, and `undo-reset` cannot undo it"
 
+    package static let startOffsetsNote = "only a share group's start offsets are copied: finished records after them are delivered again"
+
     package let isShare: Bool
-    private let group: String
+    package let group: String
     private let client: KafkaClient
 
     /// - Parameter asShare: whether a group that does not exist is to be a share group.
     package init(of description: GroupDescription, asShare: Bool = false, _ client: KafkaClient) throws(KafkaClientError) {
         if asShare, description.exists { try GroupMessages.requireShare(description) }
         (isShare, group, self.client) = (description.isShare || asShare, description.id, client)
+    }
+
+    package init(of listing: GroupListing, _ client: KafkaClient) {
+        (isShare, group, self.client) = (listing.type == "share", listing.id, client)
     }
 
     package func current() async throws(KafkaClientError) -> [TopicPartition: GroupOffset] {

@@ -3,36 +3,40 @@ package import KafkaClient
 
 /// Copies committed offsets, with their metadata, from one group to another. Planning changes nothing.
 package struct OffsetCopy {
-    package let group: String
+    package let isFromShareGroup: Bool
     package let plan: [PlannedOffset]
     /// The partitions of the copied topics in which only the target group has an offset. They keep it.
     package let kept: [TopicPartition]
+    private let target: GroupPositions
     private let source: [TopicPartition: GroupOffset]
 
     /// The source group may have members. An offset outside a partition's range is clamped to that range.
     /// - Parameter topics: empty for all topics of the source group.
     /// - Throws: if the source group does not exist, or has no offsets of one of the topics.
-    package init(from other: String, to group: String, topics: [TopicSelection], _ client: KafkaClient) async throws(KafkaClientError) {
+    package init(from other: String, to target: GroupPositions, topics: [TopicSelection], _ client: KafkaClient)
+        async throws(KafkaClientError)
+    {
+        let group = target.group
         guard other != group else { throw .invalid("group \(group) is both the source and the target: name two groups") }
-        _ = try await GroupMessages.existing(other, client)
-        let all = try await client.committedOffsets(of: other)
+        let origin = try GroupPositions(of: try await GroupMessages.existing(other, client), client)
+        let all = try await origin.current()
         guard !all.isEmpty else { throw .invalid("group \(other) has no committed offsets to copy") }
         let source = topics.isEmpty ? all : try topics.select(from: all, of: other)
-        let committed = try await client.committedOffsets(of: group)
+        let committed = try await target.current()
         let whole = Set(topics.isEmpty ? all.keys.map(\.topic) : topics.filter { $0.partitions == nil }.map(\.topic))
-        (self.group, self.source) = (group, source)
+        (self.target, self.source, isFromShareGroup) = (target, source, origin.isShare)
         kept = committed.keys.filter { source[$0] == nil && whole.contains($0.topic) }.sorted()
         plan = try await client.planReset(of: source.keys.sorted(), to: .each(source.mapValues(\.offset)), committed: committed)
     }
 
     /// Commits the planned offsets, which creates the target group if necessary. That group must have no members.
-    package func apply(_ client: KafkaClient) async throws(KafkaClientError) {
+    package func apply() async throws(KafkaClientError) {
         var offsets: [TopicPartition: GroupOffset] = [:]
         for row in plan {
             let place = TopicPartition(row.topic, row.partition)
             offsets[place] = GroupOffset(offset: row.new, metadata: source[place]?.metadata ?? "")
         }
-        try await client.commitOffsets(offsets, of: group)
+        try await target.move(to: offsets)
     }
 }
 

@@ -26,6 +26,8 @@ package struct OffsetLine: Codable, Equatable {
     package var metadata: String?
     /// The id of the cluster that the offset was exported from. It tells an import whether to translate the offset.
     package var cluster: String?
+    /// True for the start offset of a share group. CSV cannot say so.
+    package var isShare: Bool?
 
     package init(
         group: String? = nil, topic: String, partition: Int32, offset: Int64, leaderEpoch: Int32? = nil, metadata: String? = nil,

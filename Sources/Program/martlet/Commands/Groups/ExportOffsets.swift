@@ -29,22 +29,29 @@ struct ExportOffsets: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
+            var groups: [GroupPositions] = []
+            if all { groups = try await client.listGroups().map { GroupPositions(of: $0, client) } }
             for group in all ? [] : try await client.describeGroups(names) {
                 try GroupMessages.requireExists(group)
-                try GroupMessages.requireNoShare(group, for: "an export")
+                groups.append(try GroupPositions(of: group, client))
             }
-            let listed = all ? try await client.listGroups() : []
-            if listed.contains(where: { $0.type == "share" }) { Console.note("share groups have no committed offsets, and are left out") }
-            let groups = all ? listed.map(\.id) : names
+            if let queue = groups.first(where: \.isShare) {
+                guard format == .json else {
+                    throw KafkaClientError.invalid(
+                        "CSV cannot mark \(queue.group) as a share group: use JSON, or name only consumer groups")
+                }
+                Console.note(GroupPositions.startOffsetsNote)
+            }
             let clusterID = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.clusterID
             var lines = OutputBuffer()
             defer { lines.flush() }
-            for group in groups {
-                for (place, offset) in try await client.committedOffsets(of: group).sorted(by: { $0.key < $1.key }) {
-                    let line = OffsetLine(
-                        group: format == .csv && names.count == 1 ? nil : group, topic: place.topic, partition: place.partition,
+            for positions in groups {
+                for (place, offset) in try await positions.current().sorted(by: { $0.key < $1.key }) {
+                    var line = OffsetLine(
+                        group: format == .csv && names.count == 1 ? nil : positions.group, topic: place.topic, partition: place.partition,
                         offset: offset.offset, leaderEpoch: offset.leaderEpoch, metadata: offset.metadata.isEmpty ? nil : offset.metadata,
                         cluster: clusterID)
+                    if positions.isShare { line.isShare = true }
                     switch format {
                     case .json: try lines.json(line)
                     case .csv: lines.line(line.csv)

@@ -40,20 +40,25 @@ struct ImportOffsets: AsyncParsableCommand {
     func run() async throws {
         let groups = try Self.groups(in: try OffsetLine.readFile(file, note: Console.note), named: group)
         try await cluster.withClient { client in
-            for description in try await client.describeGroups(groups.map(\.name)) {
-                try GroupMessages.requireNoShare(description, for: "an import")
+            var targets: [GroupPositions] = []
+            let descriptions = try await client.describeGroups(groups.map(\.name))
+            for (description, wanted) in zip(descriptions, groups) {
+                let isShare = wanted.lines.contains { $0.isShare == true }
+                if !isShare { try GroupMessages.requireNoShare(description, for: "importing a consumer group's offsets") }
                 try GroupMessages.requireNoMembers(description, to: "importing offsets")
+                if description.isShare { Console.note("\(description.id): \(GroupPositions.shareWarning)") }
+                targets.append(try GroupPositions(of: description, asShare: isShare, client))
             }
             // Plan all groups first, so that an error in a later one leaves the earlier ones unchanged.
             let translation = noTranslate ? OffsetTranslation() : try await OffsetTranslation(of: groups.flatMap(\.lines), client)
             var plans: [[PlannedOffset]] = []
-            for (name, lines) in groups {
-                let committed = try await client.committedOffsets(of: name)
+            for ((name, lines), target) in zip(groups, targets) {
+                let committed = try await target.current()
                 plans.append(try await Self.plan(lines, name, committed, translation, skipMissing: skipMissing, client))
             }
             for warning in translation.warnings { Console.note(warning) }
-            for ((name, lines), plan) in zip(groups, plans) {
-                if execute { try await Self.commit(plan, lines, name, client) }
+            for ((name, lines), (plan, target)) in zip(groups, zip(plans, targets)) {
+                if execute { try await Self.commit(plan, lines, to: target) }
                 switch output {
                 case .json: try Console.json(ResetOffsets.Line(group: name, executed: execute, partitions: plan))
                 case .table:
@@ -83,13 +88,13 @@ struct ImportOffsets: AsyncParsableCommand {
         return Dictionary(grouping: lines) { $0.group ?? "" }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    static func commit(_ plan: [PlannedOffset], _ lines: [OffsetLine], _ name: String, _ client: KafkaClient) async throws {
+    static func commit(_ plan: [PlannedOffset], _ lines: [OffsetLine], to target: GroupPositions) async throws {
         let metadata = Dictionary(lines.map { ($0.place, $0.metadata ?? "") }) { _, last in last }
         let offsets = plan.map { planned in
             let place = TopicPartition(planned.topic, planned.partition)
             return (place, GroupOffset(offset: planned.new, metadata: metadata[place] ?? ""))
         }
-        try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: name)
+        try await target.move(to: Dictionary(offsets) { first, _ in first })
     }
 
     /// An offset outside a partition's range is clamped to that range.

@@ -148,16 +148,16 @@ struct ResetOffsets: AsyncParsableCommand {
     private func copy(from source: String) async throws {
         try await cluster.withClient { client in
             guard let description = try await client.describeGroups([group]).first else { return }
-            let copy = try await OffsetCopy(from: source, to: group, topics: topics, client)
             let positions = try await findPositions(of: description, client)
+            let copy = try await OffsetCopy(from: source, to: positions, topics: topics, client)
+            if copy.isFromShareGroup { Console.note(GroupPositions.startOffsetsNote) }
             if description.isShare { Console.note(GroupPositions.shareWarning) }
             try GroupMessages.requireNoMembers(description, to: "copying offsets")
             let creation = try await GroupCreation(of: description, create: create, client)
             if creation == nil, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if execute {
                 try creation?.confirm()
-                let offsets = Dictionary(copy.plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }) { $1 }
-                if positions.isShare { try await positions.move(to: offsets) } else { try await copy.apply(client) }
+                try await copy.apply()
             }
             if !copy.kept.isEmpty { Console.note("group \(source.plain()) has no offset of \(copy.kept.abridged): left unchanged") }
             try report(copy.plan, creation)
