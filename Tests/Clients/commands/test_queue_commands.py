@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,7 +15,7 @@ from confluent_kafka import ShareConsumer
 
 from harness.acls import CONFIG, acls, add_users
 from harness.cluster import Cluster
-from harness.node import ROOT, Node
+from harness.node import ROOT, Node, binary
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
@@ -121,6 +122,19 @@ def test_start_offsets_are_exported_imported_and_copied(martlet: Node) -> None:
     assert queue.consume("--max", "1", group=imported) == ["v2"]
     martlet.martlet("groups", "reset-offsets", plain, "--to-group", queue.name, "--execute")
     assert martlet.martlet("groups", "export", plain, "--format", "csv") == f"{queue.name},0,2\n"
+
+
+def test_mistakes_fail_and_leave_the_queue_unchanged(martlet: Node, tmp_path: Path) -> None:
+    queue, script = Queue(martlet), tmp_path / "kafka-consumer-groups"
+    assert "needs a name" in queue.groups("configure", "--dead-letter-topic", "", status=64)
+    assert "mistyped" in queue.groups("redrive", "--topic", "mistyped", "--execute", status=1)
+    assert "share group" in queue.groups("history", status=1)
+    script.symlink_to(Path(binary()).resolve())
+    for words in (["--reset-offsets", "--all-topics", "--to-latest", "--execute"], ["--delete-offsets", "--topic", queue.name]):
+        command = [script, "--bootstrap-server", martlet.address, "--group", queue.name, *words]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, check=False)
+        assert done.returncode == 1 and "share group" in done.stdout
+    assert queue.json("describe")["lag"] == 6
 
 
 def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: Callable[..., Node]) -> None:

@@ -76,7 +76,9 @@ package final class DeadLetterRedrive {
         }
         try GroupMessages.requireShare(try await GroupMessages.existing(group, client))
         let topic = try await TopicLookup.existing(try await deadLetterTopic(), client)
-        if let target = options.copyTopic { _ = try await TopicLookup.existing(target, client) }
+        // Only copies can be made from a topic that no longer exists.
+        let needed: [String] = options.copyTopic.map { [$0] } ?? options.topics.map(\.topic)
+        for name in needed { _ = try await TopicLookup.existing(name, client) }
         tally.deadLetterTopic = topic.name
         var lookup = AvailableOffsets(client)
         let places = topic.partitions.map { TopicPartition(topic.name, $0.index) }

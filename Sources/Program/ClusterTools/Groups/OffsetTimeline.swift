@@ -150,12 +150,16 @@ extension OffsetTimeline {
         self = try await OffsetTimeline(of: group, client)
         guard entries.isEmpty, current.partitions.isEmpty else { return }
         let problem = "group \(group) has neither offsets nor an offset history"
-        let names: [String]
+        let listed: [GroupListing]
         do throws(KafkaClientError) {
-            names = try await client.listGroups().map(\.id)
+            listed = try await client.listGroups()
         } catch {
             throw .invalid("\(problem); \(limitWords). Listing the groups to check its name failed: \(error)")
         }
+        if listed.contains(where: { $0.id == group && $0.type == "share" }) {
+            throw .invalid("share group \(group) has no offset history; `martlet groups describe` shows its state")
+        }
+        let names = listed.map(\.id)
         if names.contains(group) { throw .invalid("\(problem); \(limitWords)") }
         let suggestion = Spelling.suggestion(for: group, among: names)
         let advice = suggestion.isEmpty ? "; `martlet groups list` shows the existing groups." : suggestion

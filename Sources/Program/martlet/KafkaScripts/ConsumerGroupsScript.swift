@@ -90,6 +90,7 @@ enum ConsumerGroupsScript: KafkaScript {
 
     private static func deleteOffsets(of group: String, _ topics: [TopicSelection], _ client: KafkaClient) async throws {
         let deletion = try await OffsetDeletion(of: group, topics: topics, client)
+        if deletion.isShare { throw ScriptError.failed("\(group) is a share group: use `martlet groups delete-offsets`") }
         try await deletion.apply(client)
         var table = ScriptTable(["TOPIC": 15, "PARTITION": 10, "STATUS": 0])
         table.rows = deletion.plan.map { [$0.topic, "\($0.partition)", "Successful"] }

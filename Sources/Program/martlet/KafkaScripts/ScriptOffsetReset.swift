@@ -15,6 +15,7 @@ struct ScriptOffsetReset {
         let lines = try arguments.value("from-file").map { try OffsetLine.readFile($0, note: Console.note) }
         var plans: [(group: String, offsets: [PlannedOffset])] = []
         for group in try await client.describeGroups(groups) {
+            try GroupMessages.requireNoShare(group, for: ConsumerGroupsScript.name)
             guard group.members.isEmpty else {
                 throw ScriptError.failed(
                     "Assignments can only be reset if the group '\(group.id)' is inactive, but the current state is \(group.state).")

@@ -32,6 +32,12 @@ struct ConfigureGroup: AsyncParsableCommand {
         var isDefault: Bool
     }
 
+    func validate() throws {
+        guard deadLetterTopic == "" else { return }
+        throw ValidationError(
+            "--dead-letter-topic needs a name; --delete-config \(ShareDeliveryConfigs.deadLetterTopic.name) turns dead letters off")
+    }
+
     func run() async throws {
         var changes = try configs.map { try $0.change() } + deleted.map { ConfigChange(key: $0, value: nil) }
         if let deadLetterTopic {
