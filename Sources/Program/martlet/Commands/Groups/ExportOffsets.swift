@@ -35,13 +35,12 @@ struct ExportOffsets: AsyncParsableCommand {
                 try GroupMessages.requireExists(group)
                 groups.append(try GroupPositions(of: group, client))
             }
-            if let queue = groups.first(where: \.isShare) {
-                guard format == .json else {
-                    throw KafkaClientError.invalid(
-                        "CSV cannot mark \(queue.group) as a share group: use JSON, or name only consumer groups")
-                }
-                Console.note(GroupPositions.startOffsetsNote)
+            if let queue = groups.first(where: \.isShare), format == .csv {
+                guard all else { throw KafkaClientError.invalid("CSV cannot mark \(queue.group) as a share group: use JSON") }
+                Console.note("CSV has only the consumer groups: use JSON to include the share groups")
+                groups.removeAll { $0.isShare }
             }
+            if groups.contains(where: \.isShare) { Console.note(GroupPositions.startOffsetsNote) }
             let clusterID = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }.clusterID
             var lines = OutputBuffer()
             defer { lines.flush() }

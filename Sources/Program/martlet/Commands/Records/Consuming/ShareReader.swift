@@ -46,7 +46,6 @@ final class ShareReader: Sendable {
         let wanted = printer.left
         // These are released at the end. Otherwise they would come back at once, and fail at the delivery limit.
         var held: [ShareRecord] = []
-        let follows = follows && outcome != .release
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 let records = try await consumer.poll(wait: .milliseconds(200), limit: isLimited ? printer.left : nil)
