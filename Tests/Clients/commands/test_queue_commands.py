@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,7 +15,7 @@ from confluent_kafka import ShareConsumer
 
 from harness.acls import CONFIG, acls, add_users
 from harness.cluster import Cluster
-from harness.node import ROOT, Node
+from harness.node import ROOT, Node, binary
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
@@ -29,7 +30,7 @@ class Queue:
         node.martlet("topics", "create", self.name, "--partitions", "1")
         node.martlet("produce", self.name, "-K:", stdin="".join(f"k{number}:v{number}\n" for number in range(6)))
         self.groups("configure", "--dead-letter-topic", f"dlq.{self.name}", *(f"--config={setting}" for setting in settings))
-        self.groups("reset-offsets", "--share", "--topic", self.name, "--to-earliest", "--execute")
+        assert "--share is implied" in self.groups("reset-offsets", "--topic", self.name, "--to-earliest", "--execute")
 
     def groups(self, command: str, *words: str, status: int = 0) -> str:
         return self.node.martlet("groups", command, self.name, *words, status=status)
@@ -101,6 +102,39 @@ def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(
     for deletion in (("delete-offsets", "--topic", queue.name, "--execute"), ("delete",)):
         queue.groups(*deletion)
         assert queue.consume("--max", "1") == ["v0"]
+
+
+def test_consume_releases_each_record_only_once(martlet: Node) -> None:
+    queue = Queue(martlet)
+    assert "needs --max" in martlet.martlet("consume", queue.name, "--share-group", queue.name, "--acknowledge", "release", status=64)
+    assert len(queue.consume("--max", "100", "--acknowledge", "release")) == 6
+    [partition] = queue.json("unfinished")
+    assert partition["lag"] == 6 and {row["deliveryCount"] for row in partition["unfinished"]} == {1}
+
+
+def test_start_offsets_are_exported_imported_and_copied(martlet: Node) -> None:
+    queue, imported, plain = Queue(martlet), fresh("imported"), fresh("plain")
+    queue.consume("--max", "2")
+    [line] = [line for line in queue.groups("export").splitlines() if line.startswith("{")]
+    assert line in martlet.martlet("groups", "export", "--all")
+    assert "use JSON" in queue.groups("export", "--format", "csv", status=1)
+    martlet.martlet("groups", "import", "--group", imported, "--execute", stdin=line)
+    assert queue.consume("--max", "1", group=imported) == ["v2"]
+    martlet.martlet("groups", "reset-offsets", plain, "--to-group", queue.name, "--execute")
+    assert martlet.martlet("groups", "export", plain, "--format", "csv") == f"{queue.name},0,2\n"
+
+
+def test_mistakes_fail_and_leave_the_queue_unchanged(martlet: Node, tmp_path: Path) -> None:
+    queue, script = Queue(martlet), tmp_path / "kafka-consumer-groups"
+    assert "needs a name" in queue.groups("configure", "--dead-letter-topic", "", status=64)
+    assert "mistyped" in queue.groups("redrive", "--topic", "mistyped", "--execute", status=1)
+    assert "share group" in queue.groups("history", status=1)
+    script.symlink_to(Path(binary()).resolve())
+    for words in (["--reset-offsets", "--all-topics", "--to-latest", "--execute"], ["--delete-offsets", "--topic", queue.name]):
+        command = [script, "--bootstrap-server", martlet.address, "--group", queue.name, *words]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, check=False)
+        assert done.returncode == 1 and "share group" in done.stdout
+    assert queue.json("describe")["lag"] == 6
 
 
 def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: Callable[..., Node]) -> None:
