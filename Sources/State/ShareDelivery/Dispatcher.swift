@@ -27,6 +27,8 @@ package struct Dispatcher {
     /// Can be acquired now. Without order per key, this includes the offsets that have yet to be produced.
     private(set) var ready = OffsetSet()
     private(set) var locks = RangeMap<Lock>()
+    /// The number of locked records of each session that has any.
+    private var lockCounts: [UInt64: Int64] = [:]
     /// Have a change that is not committed yet.
     private(set) var settling = OffsetSet()
     private(set) var retries = RetryQueue()
@@ -49,7 +51,6 @@ package struct Dispatcher {
 
     /// When ``advance(logStart:at:)`` next has work.
     package var nextDeadline: Instant? { Instant.earliest(locks.isEmpty ? nil : nextExpiry, retries.nextDue) }
-    package var hasFreeLocks: Bool { locks.offsetCount < rules.locksMax }
     /// Whether every known record waits for a retry, a dead letter or its key.
     package var isIdle: Bool { ready.isEmpty && locks.isEmpty && settling.isEmpty }
     package var readyCount: Int64 { ready.offsetCount }
@@ -58,6 +59,12 @@ package struct Dispatcher {
 
     package var byteCount: Int {
         ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + unkeyed.byteCount + keys.byteCount
+    }
+
+    /// How many more records a member may lock.
+    package func freeLocks(for holder: LockHolder) -> Int64 {
+        let own: Int64 = lockCounts[holder.session] ?? 0
+        return max(0, Int64(rules.locksMax) - locks.offsetCount, Int64(rules.guaranteedLocks) - own)
     }
 
     package func firstReady(from offset: Int64 = 0) -> Int64? { ready.first(from: offset)?.range.lowerBound }
@@ -196,7 +203,7 @@ package struct Dispatcher {
         for window in windows {
             let limit = min(end, window.offsets.upperBound)
             next = max(next, window.offsets.lowerBound)
-            while !allowance.isUsedUp, hasFreeLocks, let run = ready.first(from: next)?.range, run.lowerBound < limit {
+            while !allowance.isUsedUp, freeLocks(for: holder) > 0, let run = ready.first(from: next)?.range, run.lowerBound < limit {
                 let index = firstIndex(below: window.batches.count) { window.batches[$0].offsets.upperBound > run.lowerBound }
                 let batchStart = index < window.batches.count ? window.batches[index].offsets.lowerBound : limit
                 if run.lowerBound < batchStart {
@@ -226,7 +233,7 @@ package struct Dispatcher {
         while let run = ready.first(from: next)?.range, run.lowerBound < batch.upperBound {
             let stored = state.span(at: run.lowerBound)
             guard let status = stored.value else { violated("a ready record must be unfinished") }
-            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, Int64(rules.locksMax) - locks.offsetCount)
+            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, freeLocks(for: holder))
             if allowance.isStrict { count = min(count, Int64(allowance.records)) }
             let portion = portion(of: count, status)
             if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
@@ -261,7 +268,14 @@ package struct Dispatcher {
     private mutating func setLock(_ offsets: Range<Int64>, _ holder: LockHolder, _ deliveryCount: Int16, at time: DeliveryTime) {
         let deadline = time.instant + rules.lockDuration
         locks.set(offsets, to: Lock(holder: holder, deadline: deadline, deliveryCount: deliveryCount))
+        lockCounts[holder.session, default: 0] += offsets.length
         nextExpiry = Instant.earliest(nextExpiry, deadline)
+    }
+
+    private mutating func unlock(_ offsets: Range<Int64>, of holder: LockHolder) {
+        locks.remove(offsets)
+        let left = lockCounts[holder.session, default: 0] - offsets.length
+        lockCounts[holder.session] = left > 0 ? left : nil
     }
 
     // MARK: - Ending locks
@@ -307,7 +321,7 @@ package struct Dispatcher {
     package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
         for change in plan.changes { settling.insert(change.offsets) }
         for (offsets, lock, kind) in plan.held {
-            locks.remove(offsets)
+            unlock(offsets, of: lock.holder)
             switch kind {
             case .renew: setLock(offsets, lock.holder, lock.deliveryCount, at: time)
             case .undelivered: reconsider(offsets, state, at: time)
@@ -326,7 +340,7 @@ package struct Dispatcher {
     private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {
         let jitter = backsOff ? Double.random(in: 0...1, using: &random) : nil
         for run in locks.runs.filter({ hasEnded($0.value) }) {
-            locks.remove(run.range)
+            unlock(run.range, of: run.value.holder)
             tally.abandoned += run.range.length
             settle(RecordChange(offsets: run.range, status: retry(.abandoned, of: run.value, jitter: jitter, at: time)))
         }

@@ -15,6 +15,9 @@ package struct DeliveryRules: Equatable, Sendable {
 
     package init() {}
 
+    /// A member may hold this many records even if others have used up `locksMax`, so that stuck workers do not stop the partition.
+    var guaranteedLocks: Int { max(1, min(500, locksMax / 4)) }
+
     /// The wait after a delivery, in milliseconds.
     /// - Parameter jitter: from 0 to 1. It only lengthens the wait, by up to a fifth.
     func wait(afterDelivery count: Int16, jitter: Double) -> Int64 {

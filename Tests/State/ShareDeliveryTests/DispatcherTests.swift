@@ -15,6 +15,19 @@ import Testing
         #expect(try queue.fetch() == [8, 9], "the unfinished record 0 does not stop the partition")
     }
 
+    @Test func aMemberGetsItsGuaranteedLocksWhileAnotherHoldsAll() throws {
+        let queue = TestQueue(records: 20) { $0.locksMax = 8 }
+        #expect(try queue.fetch().count == 8)
+        #expect(try queue.fetch(by: 2) == [8, 9])
+        try queue.acknowledge([8], .renew, by: 2)
+        #expect(try queue.fetch(by: 2) == [])
+        try queue.acknowledge([8], .accept, by: 2)
+        #expect(try queue.fetch() == [])
+        #expect(try queue.fetch(by: 2) == [10])
+        queue.dispatcher.release(session: 2, at: queue.time)
+        #expect(try queue.fetch(by: 2) == [9, 10])
+    }
+
     @Test func acknowledgementsCountAllOrNone() throws {
         let queue = TestQueue()
         try queue.fetch(max: 2)

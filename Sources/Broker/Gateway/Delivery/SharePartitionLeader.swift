@@ -251,15 +251,20 @@ final class SharePartitionLeader {
         let readable = partition.readableEnd(committedOnly: settings.committedOnly)
         let end = hasRoom() ? readable : min(readable, state.end)
         if let next = nextRead(below: end) { read(from: next.offset, withKeys: next.withKeys) }
+        var withoutLocks: [Waiter] = []
         while let waiter = waiters.first {
             let taken = waiter.claim.acquire { allowance in
                 dispatcher.acquire(from: windows.inOrder, below: end, for: waiter.claim.holder, within: &allowance, state, at: time)
             }
-            // If a fetch that has nothing yet gets nothing, neither do those after it.
-            if taken == nil, waiter.claim.allowance?.hasAcquired == false { break }
+            if taken == nil, waiter.claim.allowance?.hasAcquired == false {
+                // If a fetch with free locks and no records yet gets nothing, neither do those after it.
+                if hasFreeLocks(waiter) { break }
+                withoutLocks.append(waiter)
+            }
             waiters.removeFirst()
             if let taken { grant(taken, to: waiter) }
         }
+        waiters.insert(contentsOf: withoutLocks, at: 0)
         guard !waiters.isEmpty else { return }
         if nextRead(below: end) != nil { return schedule() }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
@@ -268,6 +273,8 @@ final class SharePartitionLeader {
             inbox.post { $0.shareLeaders[group, id]?.run() }
         }
     }
+
+    private func hasFreeLocks(_ waiter: Waiter) -> Bool { dispatcher.freeLocks(for: waiter.claim.holder) > 0 }
 
     /// A deposed leader must not deliver records that its successor has seen acknowledged.
     private func grant(_ taken: Acquisition, to waiter: Waiter) {
@@ -310,7 +317,7 @@ final class SharePartitionLeader {
     }
 
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
-        guard !isReading, dispatcher.hasFreeLocks, let first = waiters.first else { return nil }
+        guard !isReading, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
         if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < end, !windows.has(offset) { return (offset, false) }
         guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
             return nil

@@ -30,7 +30,7 @@ package enum ShareDeliveryConfigs {
         "delivery.count.limit", 5, 2...1000, .within(1, 30000), "How often a record is delivered before it counts as failed.")
     package static let recordLocksMax = Bounded(
         "partition.max.record.locks", 100_000, 100...1_000_000, .atLeast(1),
-        "How many records of one partition a group's members may hold at once. Records that wait for a retry do not count.")
+        "How many records of one partition a group may lock. Each member may always lock a quarter of this, up to 500.")
     package static let autoOffsetReset = key(
         "share.auto.offset.reset", .string, "latest", .any, isListed: true,
         "Where a new share group starts: earliest, latest, or by_duration:PT1H.")

@@ -1,0 +1,25 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import Node
+import Replication
+import ShareDelivery
+import Storage
+import Testing
+
+@testable import Gateway
+@testable import Simulator
+
+@Suite struct ShareLimitScenarioTests {
+    @Test func aWaitingWorkerThatHoldsAllLocksDoesNotStopOthers() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 102, settings: ["share.partition.max.record.locks": "100"])
+        let (stuck, other) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        var held = 0
+        for _ in 0..<100 where held < 100 { held += try stuck.fetch(max: 500).count }
+        let waiting = stuck.beginFetch(waitMilliseconds: 10000)
+        try cluster.run(for: .milliseconds(200))
+        #expect(try other.fetch(max: 1) == [100])
+        #expect(waiting.result?.offsets == nil)
+    }
+}
