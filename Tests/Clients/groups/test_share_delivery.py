@@ -65,17 +65,21 @@ def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: C
     name, login = new_queue(node), {"bootstrap.servers": f"127.0.0.1:{node.login_port}", **ALICE.librdkafka}
     admin = AdminClient(login)
 
-    def set_target(topic: str) -> None:
-        entry = ConfigEntry("errors.deadletterqueue.topic.name", topic, incremental_operation=AlterConfigOpType.SET)
+    def configure(key: str, value: str) -> None:
+        entry = ConfigEntry(f"errors.deadletterqueue.{key}", value, incremental_operation=AlterConfigOpType.SET)
         for result in admin.incremental_alter_configs([ConfigResource("group", name, incremental_configs=[entry])]).values():
             result.result(DEADLINE)
 
+    acls(node, "add", "alice", "--allow", "alter-configs", "--group", name)
+    for key, value in (("topic.name", "dlq.own"), ("copy.record.enable", "true")):
+        with pytest.raises(KafkaException, match="need Read on the group"):
+            configure(key, value)
     acls(node, "add", "alice", "--allow", "all", "--group", name, "--topic", name, "--topic", "dlq.own")
     with pytest.raises(KafkaException, match="need Write on topic dlq.other"):
-        set_target(" dlq.other")
+        configure("topic.name", " dlq.other")
     with pytest.raises(KafkaException, match="starts with dlq."):
-        set_target(name)
-    set_target("dlq.own")
+        configure("topic.name", name)
+    configure("topic.name", "dlq.own")
 
     node.martlet("quotas", "set", "--principal", "alice", "consumer_byte_rate=10000")
     for size in (30000, 1):

@@ -4,6 +4,7 @@ import Gateway
 import KafkaProtocol
 
 /// Checks changes to a share group's dead-letter settings. The nodes write to the topic on the client's behalf, so it needs Write there.
+/// Dead letters expose the group's records, so it also needs Read on the group.
 struct DeadLetterSettingCheck {
     let access: Access
     let localNode: LocalNode
@@ -21,6 +22,10 @@ struct DeadLetterSettingCheck {
             topic = try key.definition.normalized(changes.last { $0.name == key.name }?.value ?? key.value(in: current))
         } catch {
             return (.invalidConfig, error.answer)
+        }
+        let enablesCopies = changes.contains { $0.name == copy.name && $0.value != "false" }
+        if enablesCopies || !topic.isEmpty, !access.allows(.read, on: .group, group) {
+            return (.groupAuthorizationFailed, "Group authorization failed: dead letters need Read on the group")
         }
         guard !topic.isEmpty else { return nil }
         guard access.allows(.write, on: .topic, topic) else {
