@@ -59,6 +59,7 @@ public final class Replica {
     /// Whether the replica is in ``EntryMemory``'s queue of groups that can free memory.
     var isKeeper = false
 
+    private var isRemoved = false
     private var reads: [UInt64: (Bool) -> Void] = [:]
     private var nextRead: UInt64 = 1
 
@@ -155,6 +156,7 @@ public final class Replica {
     /// Confirms that this node still leads. `done` gets true once a quorum has confirmed that after this call, or false if leadership was
     /// lost. It does not wait for committed entries to be applied. A group with one voter needs no round trip.
     public func confirmLeadership(_ done: @escaping (Bool) -> Void) {
+        guard !isRemoved else { return done(false) }
         let token = nextRead
         nextRead += 1
         do throws(ReadError) {
@@ -183,6 +185,15 @@ public final class Replica {
         elections += 1
         // A proposal from an earlier term may never be committed.
         timed = nil
+    }
+
+    /// Stops the state machine, and fails the leadership confirmations that are pending.
+    func remove(at now: Instant) {
+        isRemoved = true
+        machine.remove(at: now)
+        let pending = reads.sorted { $0.key < $1.key }
+        reads = [:]
+        for (_, done) in pending { done(false) }
     }
 
     func finishRead(_ result: ReadResult) {

@@ -141,7 +141,7 @@ public final class ReplicationCore {
         releaseFetch(of: replica)
         heads.forget(group)
         if !livesOn { leaders.forget(group) }
-        replica.machine.remove(at: now)
+        replica.remove(at: now)
         // Delete the files only after the journal has dropped the group. Otherwise a restart would find entries without their files.
         leaving.insert(group)
         submissions.remove(group) { [inbox] in

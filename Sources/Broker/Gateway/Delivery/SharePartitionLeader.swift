@@ -285,7 +285,7 @@ final class SharePartitionLeader {
         }
     }
 
-    /// A replica that is removed drops its callbacks, so ``stop()`` fails those that are left.
+    /// ``stop()`` fails the pending confirmations, because a reset ends the locks but not the leadership.
     private func confirmLeadership(since entry: LogIndex, _ done: @escaping (Bool) -> Void) {
         lastConfirmation += 1
         confirmations[lastConfirmation] = done

@@ -22,4 +22,18 @@ import Testing
         #expect(try other.fetch(max: 1) == [100])
         #expect(waiting.result?.offsets == nil)
     }
+
+    @Test func aRemovedReplicaFailsItsLeadershipConfirmations() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.createQueue(records: 1)
+        let core = try #require(cluster.core(1))
+        let replica = try #require(core.replication.replica(cluster.partition))
+        var results: [Bool] = []
+        replica.confirmLeadership { results.append($0) }
+        try #require(results.isEmpty)
+        core.engine.remove(cluster.partition)
+        core.replication.remove(cluster.partition, at: core.gateway.shareLeaders.runtime.now)
+        replica.confirmLeadership { results.append($0) }
+        #expect(results == [false, false])
+    }
 }
