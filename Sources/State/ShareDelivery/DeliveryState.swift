@@ -171,6 +171,7 @@ package struct DeliveryTable: Hashable, Sendable {
 
     package var isEmpty: Bool { states.isEmpty }
     package var count: Int { states.count }
+    package var byteCount: Int { states.values.reduce(0) { $0 + $1.byteCount } }
     package var groups: [Name] { states.keys.sorted() }
     package subscript(group: Name) -> DeliveryState? { states[group] }
 

@@ -24,6 +24,7 @@ package final class ShareLeaders: CorePart {
     ) {
         (self.runtime, self.localNode, self.cluster, self.engine) = (runtime, localNode, cluster, engine)
         (self.budget, self.rejections, self.deadLetterTargets) = (budget, rejections, deadLetterTargets)
+        engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
         engine.observeShareRoles { [weak self] partition in
             self?.stopLeaders(of: partition) { _ in true }
             self?.reconcile(partition)

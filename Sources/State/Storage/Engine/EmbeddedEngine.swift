@@ -15,7 +15,7 @@ package final class EmbeddedEngine: StorageEngine {
     private var sorted: [Partition]?
 
     private let archiverType: any PartitionArchiving.Type
-    private let shareObserver = ShareRoleObserver()
+    private let shareObserver = ShareObserver()
 
     /// - Parameter archiver: the implementation of tiered storage.
     package init(archiver: any PartitionArchiving.Type) { archiverType = archiver }
@@ -27,7 +27,8 @@ package final class EmbeddedEngine: StorageEngine {
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
         partition.archiverType = archiverType
-        partition.shareObserver = shareObserver
+        partition.state.shareObserver = shareObserver
+        partition.state.countShareBytes()
         (partitions[partition.group], sorted) = (partition, nil)
     }
 
@@ -128,6 +129,11 @@ package final class EmbeddedEngine: StorageEngine {
     }
 
     package func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) { shareObserver.roleChanged = observer }
+
+    package func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void) {
+        shareObserver.followerBytesChanged = observer
+        observer(shareObserver.followerBytes)
+    }
 
     package func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }

@@ -41,6 +41,9 @@ package protocol StorageEngine: AnyObject {
     /// Calls `observer` whenever a partition that has share groups has changed its role or was removed.
     func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void)
 
+    /// Calls `observer` with the size of the delivery state in the replicas that do not lead, and then with each change of that size.
+    func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void)
+
     /// Bytes on disk and offsets, for log directories and metrics; nil if the partition is not here.
     func usage(of partition: RaftGroupID) -> PartitionUsage?
 }

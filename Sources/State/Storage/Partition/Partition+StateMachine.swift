@@ -93,7 +93,7 @@ extension Partition: StateMachine {
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
         state.waiters.wakeAll()
-        if !state.image.shares.isEmpty { shareObserver?.roleChanged(group) }
+        if !state.image.shares.isEmpty { state.shareObserver?.roleChanged(group) }
     }
 
     private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
@@ -109,7 +109,7 @@ extension Partition: StateMachine {
         state.log.stopCleaning()
         state.changeRole(to: .removed)
         state.waiters.wakeAll()
-        if !state.image.shares.isEmpty { shareObserver?.roleChanged(group) }
+        if !state.image.shares.isEmpty { state.shareObserver?.roleChanged(group) }
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {

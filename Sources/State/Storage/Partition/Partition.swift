@@ -18,7 +18,6 @@ package final class Partition {
     package private(set) lazy var compactor = PartitionCompactor(state.view, aborts: abortLookup)
     /// Set by the engine.
     var archiverType: (any PartitionArchiving.Type)?
-    var shareObserver: ShareRoleObserver?
     /// Every change of role discards it. See ``archiving``.
     var activeArchiver: (any PartitionArchiving)?
     /// The terms up to this one may have been used in a history that a restore has discarded.

@@ -67,12 +67,19 @@ struct ShareCommand: PartitionCommand {
     var frame: CommandFrame { CommandFrame(kind: Self.kind, payload: payload) }
 
     func replay(in partition: PartitionState) {
+        let before = partition.image.shares[command.group]?.byteCount ?? 0
         partition[shares: WriteKey()].replay(command)
+        let after = partition.image.shares[command.group]?.byteCount ?? 0
+        partition.countShareBytes(change: after - before)
         partition.requireFeatureLevel(FeatureLevel.shareGroups)
     }
 }
 
-/// Passes on the role changes of a core's partitions that have share groups.
-final class ShareRoleObserver {
+/// Passes on the role changes of a core's partitions that have share groups, and the size of the followers' delivery state.
+final class ShareObserver {
     var roleChanged: (RaftGroupID) -> Void = { _ in }
+    var followerBytesChanged: (Int) -> Void = { _ in }
+    var followerBytes = 0 {
+        didSet { followerBytesChanged(followerBytes - oldValue) }
+    }
 }

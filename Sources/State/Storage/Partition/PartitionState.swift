@@ -31,6 +31,9 @@ final class PartitionState {
     var skipsArchivedUntil = Instant.origin
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
+    /// Set by the engine.
+    var shareObserver: ShareObserver?
+    private var countedShareBytes = 0
     /// Unowned, because the replica owns the partition.
     unowned var replica: Replica!
     private lazy var finishedSearch = FinishedSearch()
@@ -102,8 +105,23 @@ final class PartitionState {
     func keepAborted(_ aborted: [AbortedSpan], _: ArchivingCommand.WriteKey) { image.transactions.keep(aborted) }
 
     // A snapshot, and a restore from the archive, replace all sections.
-    func install(_ image: PartitionImage, _: PartitionIntake.WriteKey) { self.image = image }
-    func install(_ image: PartitionImage, _: ArchivingCommand.WriteKey) { self.image = image }
+    func install(_ image: PartitionImage, _: PartitionIntake.WriteKey) { replaceImage(with: image) }
+    func install(_ image: PartitionImage, _: ArchivingCommand.WriteKey) { replaceImage(with: image) }
+
+    private func replaceImage(with new: PartitionImage) {
+        image = new
+        countShareBytes()
+    }
+
+    /// Reports the size of a follower's delivery state. A leader's state is counted together with its locks.
+    /// - Parameter change: since the last call, if it is known. That saves a pass over all share groups.
+    func countShareBytes(change: Int? = nil) {
+        var bytes = 0
+        if !isLeading, !isRemoved { bytes = change.map { countedShareBytes + $0 } ?? image.shares.byteCount }
+        guard bytes != countedShareBytes, let shareObserver else { return }
+        shareObserver.followerBytes += bytes - countedShareBytes
+        countedShareBytes = bytes
+    }
 
     /// Any part may raise the level.
     func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
@@ -144,6 +162,7 @@ final class PartitionState {
     func changeRole(to newRole: PartitionRole) {
         let lost = leadership
         role = newRole
+        countShareBytes()
         lost?.failProposals(with: .outcomeUnknown)
     }
 

@@ -78,6 +78,7 @@ final class ScriptedEngine: StorageEngine {
     }
 
     func shares(of partition: RaftGroupID) -> PartitionShares? { nil }
+    func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void) {}
     func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) {}
 
     func usage(of group: RaftGroupID) -> PartitionUsage? {

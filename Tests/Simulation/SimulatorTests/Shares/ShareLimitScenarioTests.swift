@@ -36,4 +36,35 @@ import Testing
         replica.confirmLeadership { results.append($0) }
         #expect(results == [false, false])
     }
+
+    @Test func followersChargeTheirDeliveryStateUntilItIsDeleted() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.createQueue(records: 3)
+        let budget = try #require(cluster.core(2)?.gateway.shareLeaders.budget)
+        let worker = try ScriptedWorker(cluster)
+        try worker.acknowledge(worker.fetch(), .release)
+        try cluster.run(until: "the follower has charged the state") { budget.bytes > 0 }
+        _ = try cluster.share(.delete(epoch: 2))
+        try cluster.run(until: "the follower has freed the state") { budget.bytes == 0 }
+    }
+
+    @Test func aFullBudgetRejectsNewSessionsAndGroupsWhileWorkersContinue() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 3)
+        let budget = try #require(cluster.core(1)?.gateway.shareLeaders.budget)
+        let (worker, late) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        try worker.fetch(max: 1)
+        budget.add(budget.bytesMax)
+        let response = try late.finish(late.beginFetch())
+        #expect(response.errorCode == .shareSessionLimitReached)
+        #expect(response.errorMessage?.hasPrefix(ShareBudget.setting) == true)
+        #expect(throws: ErrorCode.groupMaxSizeReached) { try cluster.share(.initialize(epoch: 1, startOffset: 0), of: "others") }
+        try worker.acknowledge([0], .accept)
+        #expect(try worker.fetch(max: 1) == [1])
+
+        budget.add(-budget.bytesMax)
+        budget.addFollowerBytes(budget.bytesMax)
+        #expect(budget.isTight)
+        #expect(try ScriptedWorker(cluster).fetch() == [2])
+    }
 }
