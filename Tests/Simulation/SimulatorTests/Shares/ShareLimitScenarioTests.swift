@@ -67,4 +67,15 @@ import Testing
         #expect(budget.isTight)
         #expect(try ScriptedWorker(cluster).fetch() == [2])
     }
+
+    @Test func aSingleAddressReportsTheSessionLimitOfTheLeader() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { ($0.hasSingleAddress, $0.limits.shares.groupSessionsMax) = (true, 1) }
+        try cluster.createQueue(records: 2)
+        try cluster.run(for: .seconds(1))
+        let (worker, other) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster, on: 2))
+        #expect(try worker.fetch(max: 1) == [0])
+        let response = try other.finish(other.beginFetch())
+        #expect(response.errorCode == .shareSessionLimitReached)
+        #expect(response.errorMessage == "limits.shares.group-sessions-max allows no further share session on node 1")
+    }
 }

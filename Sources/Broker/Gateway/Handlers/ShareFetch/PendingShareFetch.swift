@@ -21,6 +21,7 @@ final class PendingShareFetch: LongPoll {
     private static let patience: Duration = .milliseconds(100)
     /// Delays an error that the client would meet again at once.
     private static let errorPause: Duration = .milliseconds(50)
+    static let sessionLimitPause: Duration = .seconds(1)
 
     private let exchange: ShareExchange
     private unowned let shares: ShareRequests
@@ -34,6 +35,7 @@ final class PendingShareFetch: LongPoll {
     /// Partitions of this core report while they are being asked.
     private var isAsking = false
 
+    private var hasAcknowledgements = false
     private var confirmed: Set<SharedPartition> = []
     /// The partitions that have been asked, and have not said whether they have records.
     private var silent: Set<Int> = []
@@ -61,6 +63,7 @@ final class PendingShareFetch: LongPoll {
     private var first: Int { (exchange.session.fetches - 1) % max(1, partitions.count) }
 
     func start(acknowledging parts: [PartitionAcknowledgements]) {
+        hasAcknowledgements = !parts.isEmpty
         request.connection.fetches.noteFetch()
         shares.fetches[claim.home.fetch] = self
         shares.fetchWaits.addLongPoll(self, on: request.connection.id)
@@ -133,7 +136,7 @@ final class PendingShareFetch: LongPoll {
                 }
             }
             // Nothing waits at that node any more.
-            if wait > .zero { deadline = min(deadline, shares.runtime.now + Self.errorPause) }
+            if wait > .zero { deadline = min(deadline, shares.runtime.now + retryDelay(at: positions[0])) }
             advance()
         }
     }
@@ -159,8 +162,11 @@ final class PendingShareFetch: LongPoll {
     private func fail(_ position: Int, with failure: ShareFailure) {
         failures[position] = failure
         let hasMoved = failure.code == .notLeaderOrFollower && shares.leaderHint(for: partitions[position], to: request) != nil
-        deadline = min(deadline, shares.runtime.now + (hasMoved || request.connection.isForwarded ? .zero : Self.errorPause))
+        deadline = min(deadline, shares.runtime.now + (hasMoved || request.connection.isForwarded ? .zero : retryDelay(at: position)))
     }
+
+    private func isAtSessionLimit(_ position: Int) -> Bool { failures[position]?.code == .shareSessionLimitReached }
+    private func retryDelay(at position: Int) -> Duration { isAtSessionLimit(position) ? Self.sessionLimitPause : Self.errorPause }
 
     /// Frees records that the client will not get. If that fails, their locks expire.
     private func giveBack(_ ranges: [Range<Int64>], at position: Int) {
@@ -214,6 +220,10 @@ final class PendingShareFetch: LongPoll {
             for (position, taken) in acquired.sorted(by: { $0.key < $1.key }) { giveBack(taken.ranges.map(\.offsets), at: position) }
             return
         }
+        // An error of the whole request ends the client's session, so it is sent only if no leader serves that session.
+        if acquired.isEmpty, !hasAcknowledgements, let failure = failures[0], partitions.indices.allSatisfy({ isAtSessionLimit($0) }) {
+            return request.respond(ShareFetchHandler.failure(failure))
+        }
         if connection.fetches.isMetadataRefreshDue, let idle = partitions.indices.first(where: { acquired[$0] == nil }) {
             // Another node has become unresponsive, and only an error makes the client look for the new leaders.
             failures[idle] = failures[idle] ?? .notLeader
@@ -229,6 +239,9 @@ final class PendingShareFetch: LongPoll {
                 } else {
                     builder.setAcquired(partition, taken)
                 }
+            } else if isAtSessionLimit(position) {
+                // The Java client throws if a partition has SHARE_SESSION_LIMIT_REACHED. With this code it warns and retries.
+                builder.setFailed(partition, ShareFailure(.unknownServerError, failures[position]?.message))
             } else if let failure = failures[position] {
                 // The client of a single-address listener has no other broker to turn to.
                 let isHidden = connection.forwarding != nil && failure.code == .notLeaderOrFollower

@@ -46,14 +46,16 @@ struct ShareFetchHandler: RequestHandler {
             guard (0...1).contains(message.shareAcquireMode) else { throw ShareFailure(.invalidRequest) }
             PendingShareFetch(message, exchange, shares).start(acknowledging: parts)
         } catch {
-            guard error.code == .shareSessionLimitReached else { return request.respond(Self.failure(error)) }
-            // Clients retry at once.
-            let pause = Duration.milliseconds(min(max(0, message.maxWaitMs), 1000))
+            // Clients retry at once. An entry node pauses by itself, and may have records of other leaders to send.
+            guard error.code == .shareSessionLimitReached, !request.connection.isForwarded else {
+                return request.respond(Self.failure(error))
+            }
+            let pause = min(Duration.milliseconds(max(0, message.maxWaitMs)), PendingShareFetch.sessionLimitPause)
             _ = shares.runtime.setTimer(at: shares.runtime.now + pause) { request.respond(Self.failure(error)) }
         }
     }
 
-    private static func failure(_ failure: ShareFailure) -> ShareFetchResponse {
+    static func failure(_ failure: ShareFailure) -> ShareFetchResponse {
         .with { ($0.errorCode, $0.errorMessage) = (failure.code, failure.message) }
     }
 }

@@ -52,6 +52,10 @@ struct ShareForwarder {
             .with { ($0.topicId, $0.partitions) = (partition.topicID, [.with { $0.partitionIndex = partition.index }]) }
         }
         send(message) { response in
+            if let response, response.errorCode == .shareSessionLimitReached {
+                let failure = ShareFailure(response.errorCode, response.errorMessage)
+                return done(partitions.map { _ in Result<Acquisition, ShareFailure>.failure(failure) })
+            }
             let found = (response?.topics ?? []).flatMap { topic in
                 topic.partitions.map { (SharedPartition(topicID: topic.topicId, index: $0.partitionIndex), $0) }
             }

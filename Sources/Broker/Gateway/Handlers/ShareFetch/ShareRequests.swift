@@ -86,7 +86,7 @@ final class ShareRequests {
         case .failure(.notFound): throw ShareFailure(.shareSessionNotFound)
         case .failure(.wrongEpoch): throw ShareFailure(.invalidShareSessionEpoch)
         case .failure(.limit(let setting)):
-            let reason = "\(setting) allows no further share session on this node"
+            let reason = "\(setting) allows no further share session on node \(localNode.id.rawValue)"
             leaders.rejections.note(
                 "a share session", of: "\(request.context.principal)", limit: setting, reason: reason, in: runtime.environment)
             throw ShareFailure(.shareSessionLimitReached, reason)
