@@ -78,4 +78,12 @@ import Testing
         #expect(response.errorCode == .shareSessionLimitReached)
         #expect(response.errorMessage == "limits.shares.group-sessions-max allows no further share session on node 1")
     }
+
+    @Test func aFetchForNoRecordsDoesNotWait() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 1)
+        let pending = try ScriptedWorker(cluster).beginFetch(max: 0, waitMilliseconds: 10000)
+        try cluster.run(for: .milliseconds(200))
+        #expect(pending.result?.offsets == [])
+    }
 }

@@ -48,7 +48,7 @@ final class PendingShareFetch: LongPoll {
     init(_ message: ShareFetchRequest, _ exchange: ShareExchange, _ shares: ShareRequests) {
         (self.exchange, self.shares, builder) = (exchange, shares, ShareResponseBuilder(exchange, shares))
         partitions = exchange.epoch == ShareSessions.finalEpoch || message.isRenewAck ? [] : exchange.session.partitions
-        deadline = shares.runtime.now + .milliseconds(partitions.isEmpty ? 0 : max(0, message.maxWaitMs))
+        deadline = shares.runtime.now + .milliseconds(partitions.isEmpty || message.maxRecords == 0 ? 0 : max(0, message.maxWaitMs))
         let connection = exchange.request.connection
         var bytes = min(Int(max(0, message.maxBytes)), shares.quotas.fetchBytesMax(for: exchange.request))
         if connection.isForwarded { bytes = min(bytes, shares.localNode.limits.forwarding.fetchBytesMax) }
