@@ -98,6 +98,10 @@ final class DeliveryHistory {
         if deliveries.contains(where: { $0.mayHaveAcceptedAt != nil && $0.confirmed != nil }) {
             return "was accepted, and has a dead letter"
         }
+        // Responses can be lost, so the workers may have seen fewer deliveries than the letter counts.
+        let wasRejected = deliveries.contains { $0.acknowledgement?.verdict == .reject && !$0.isRefused }
+        let isExhausted = Self.header("delivery.count", of: letter) == "\(Self.deliveryLimit)"
+        guard wasRejected || isExhausted else { return "became a dead letter too early" }
         return letter.key == record.key && letter.value == record.value ? nil : "differs from its dead letter"
     }
 

@@ -35,7 +35,9 @@ import Testing
         return Array(world.coverage.keys)
     }
 
-    @Test(arguments: ["neither accepted", "2 dead letters", "after its acknowledgement", "two workers", "before it was due", "overtook"])
+    @Test(arguments: [
+        "neither accepted", "2 dead letters", "too early", "after its acknowledgement", "two workers", "before it was due", "overtook",
+    ])
     func theCheckerFinds(_ words: String) throws {
         let world = SimulatedWorld(seed: 1)
         defer { world.end() }
@@ -55,10 +57,12 @@ import Testing
         case "after its acknowledgement", "before it was due": deliver(0, count: 2, 30...40, .accept)
         case "two workers": deliver(0, 15...25, .accept)
         case "overtook": deliver(1, 15...25, .accept)
+        case "too early": deliver(1, 30...40, .release)
         default: break
         }
+        let letters = words == "2 dead letters" ? records : words == "too early" ? [records[1]] : []
         let failure = #expect(throws: SimulationFailure.self) {
-            try history.verify(records, of: 0, letters: words == "2 dead letters" ? records : []) { _ in }
+            try history.verify(records, of: 0, letters: letters) { _ in }
         }
         #expect(failure?.description.contains(words) == true)
     }
