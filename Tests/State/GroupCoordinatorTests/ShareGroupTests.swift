@@ -77,6 +77,20 @@ struct ShareGroupTests {
         #expect(host.logic.share.reporter.topics(of: "g")?.count == 1)
     }
 
+    @Test(arguments: [false, true]) func anEmptyGroupGetsStateInAddedPartitions(changesLeader: Bool) throws {
+        try start("a")
+        try heartbeat("a", epoch: -1)
+        if changesLeader { host.changeLeader() }
+        host.metadata.change { $0.topics["t"]?.partitionCount = 4 }
+        host.advance(.seconds(11))
+        #expect(respond(failing: [3: .coordinatorNotAvailable]).count == 1)
+        host.advance(.seconds(11))
+        #expect(respond().flatMap(\.steps).map(\.action) == [.initialize(startOffset: 0)])
+        #expect(host.logic.share.reporter.topics(of: "g")?.first?.partitionCount == 4)
+        host.advance(.seconds(11))
+        #expect(respond().isEmpty)
+    }
+
     @Test func anOlderEpochGetsTheAssignmentAgainAndANewerOneIsFenced() throws {
         try start("a")
         #expect(try heartbeat("a", epoch: 3).assignment == nil)

@@ -60,12 +60,17 @@ final class ShareGroupTable {
     enum Timer {
         case member(LiveShareGroup, LiveShareMember)
         case upkeep(LiveShareGroup)
+        case idleGroups
     }
 
     /// A member is unresponsive after two heartbeat intervals and this long.
     private static let lateness: Duration = .seconds(2)
+    private static let idleCheckInterval: Duration = .seconds(10)
 
     private(set) var live = NameTable<LiveShareGroup>()
+    /// The closed groups whose topics are watched for added partitions.
+    private var idle: Set<Name> = []
+    private var idleTimer = TimerSlot()
     var timers = LazyTimers<Timer>()
     let state: GroupShardState
     let load: HeartbeatLoad
@@ -107,10 +112,31 @@ final class ShareGroupTable {
         return group
     }
 
-    func closeIfIdle(_ group: LiveShareGroup) {
+    func closeIfIdle(_ group: LiveShareGroup, at now: Instant) {
         guard group.members.isEmpty, group.upkeep.isIdle, !group.logged.topics.values.contains(where: \.isDeleting) else { return }
         timers.cancel(group.upkeep.timer)
         live[group.name] = nil
+        if group.logged.topics.isEmpty { idle.remove(Name(group.name)) } else { watch(Name(group.name), at: now) }
+    }
+
+    private func watch(_ name: Name, at now: Instant) {
+        if idle.isEmpty { timers.arm(idleTimer, for: .idleGroups, at: now + Self.idleCheckInterval) }
+        idle.insert(name)
+    }
+
+    /// Reopens the groups that need state in added partitions. Their lag must include those partitions before a member joins.
+    func checkIdleGroups(_ decision: inout GroupDecision) {
+        let (names, catalog) = (idle.sorted(), state.catalog)
+        idle = []
+        for name in names where live[name.text] == nil {
+            guard let grown = state.membership(of: name.text)?.share?.grownTopics(in: catalog) else { continue }
+            if grown.isEmpty {
+                watch(name, at: decision.now)
+            } else {
+                let group = open(name.text, &decision)
+                timers.arm(group.upkeep.timer, for: .upkeep(group), at: decision.now)
+            }
+        }
     }
 
     // MARK: - Members
@@ -137,7 +163,7 @@ final class ShareGroupTable {
         group.raiseEpoch(&decision)
         // No heartbeat will bring the assignment epoch up to date (KAFKA-20442).
         if group.members.isEmpty { group.log(.assignment([]), &decision) }
-        closeIfIdle(group)
+        closeIfIdle(group, at: decision.now)
     }
 
     func timerPassed(of member: LiveShareMember, in group: LiveShareGroup, _ decision: inout GroupDecision) {
@@ -175,7 +201,7 @@ final class ShareGroupTable {
                 renew(track(id, in: group, at: now), in: group, session: session, interval: timing.heartbeatInterval, at: now)
             }
             timers.arm(group.upkeep.timer, for: .upkeep(group), at: now)
-            closeIfIdle(group)
+            closeIfIdle(group, at: now)
         }
     }
 
@@ -183,6 +209,7 @@ final class ShareGroupTable {
     func resign(_ error: CoordinatorError) {
         let groups = live.inOrder.map(\.value)
         (live, timers) = ([:], LazyTimers())
+        (idle, idleTimer) = ([], TimerSlot())
         for group in groups {
             load.resizeGroup(from: group.members.count, to: 0)
             for request in group.upkeep.requests { request.reply(.failure(error)) }

@@ -28,6 +28,7 @@ package final class ShareGroups {
             switch table.timers.due(at: decision.now) {
             case .member(let group, let member): table.timerPassed(of: member, in: group, &decision)
             case .upkeep(let group): keeper.advance(group, &decision)
+            case .idleGroups: table.checkIdleGroups(&decision)
             case nil: return
             }
         }

@@ -111,7 +111,7 @@ package final class ShareStateKeeper {
             if !steps.isEmpty { return start(steps, of: group, isRequested: false, &decision) }
         }
         if let retry = group.upkeep.retryAt { wake(group, at: retry) }
-        table.closeIfIdle(group)
+        table.closeIfIdle(group, at: now)
     }
 
     private func wake(_ group: LiveShareGroup, at time: Instant) { table.timers.arm(group.upkeep.timer, for: .upkeep(group), at: time) }
@@ -134,7 +134,8 @@ package final class ShareStateKeeper {
         // A topic's deletion removes the state with the partitions.
         for (id, _) in group.logged.topicsInOrder where catalog.name(ofTopic: id) == nil { set(nil, of: id, in: group, &decision) }
         var steps = deletions(in: group) { _ in true }
-        for name in group.logged.subscribedNames.sorted() {
+        let subscribed = group.logged.subscribedNames
+        for name in subscribed.union(group.logged.grownTopics(in: catalog)).sorted() {
             guard let found = catalog.topic(named: name.text), let topic = extended(to: found, in: group) else { continue }
             let growth = topic.footprint - (group.logged.topics[found.id]?.footprint ?? 0)
             guard state.memory.shard.admits(growth, for: group.name, by: nil) else {
@@ -142,7 +143,9 @@ package final class ShareStateKeeper {
                 continue
             }
             set(topic, of: found.id, in: group, &decision)
-            steps += (isAudit ? Array(0..<topic.partitionCount) : topic.unconfirmed).map { index in
+            var indexes = isAudit ? Array(0..<topic.partitionCount) : topic.unconfirmed
+            if !subscribed.contains(name) { indexes.removeAll { $0 < topic.originalCount } }
+            steps += indexes.map { index in
                 ShareStateJob.Step(
                     partition: GroupTopicPartition(topic: found.id, partition: index),
                     action: .initialize(startOffset: index < topic.originalCount ? -1 : 0))
@@ -223,5 +226,18 @@ package final class ShareStateKeeper {
             }
         }
         decision.respond(request.reply, result)
+    }
+}
+
+extension ShareMembership {
+    /// The group's topics with added partitions in which it has no state yet. In no order.
+    func grownTopics(in catalog: any GroupCatalog) -> [Name] {
+        var names: [Name] = []
+        for (id, topic) in topics where !topic.isDeleting {
+            guard let found = catalog.topic(named: topic.name), found.id == id else { continue }
+            let isUnconfirmed = topic.unconfirmed.contains { $0 >= topic.originalCount }
+            if isUnconfirmed || found.partitionCount > topic.partitionCount { names.append(Name(topic.name)) }
+        }
+        return names
     }
 }
