@@ -20,7 +20,14 @@ final class ScriptedWorker {
     init(_ cluster: ScriptedCluster, on node: Int = 1) throws {
         (self.cluster, member) = (cluster, "worker-\(cluster.world.clients.count)")
         topicID = try #require(cluster.metadata(on: node)?.topics[cluster.world.topics[0].name]?.id)
-        link = try cluster.connect(to: node)
+        let link = try cluster.connect(to: node)
+        // Behind a single address, each connection reaches a random node.
+        while link.peer?.node != node - 1 {
+            link.hangUp(cluster.world)
+            link.open(to: node - 1, cluster.world)
+            try cluster.run(until: "a node accepts the connection") { link.peer != nil }
+        }
+        self.link = link
     }
 
     func beginFetch(max: Int32 = 100, waitMilliseconds: Int32 = 300) -> ScriptedCluster.Pending<ShareFetchResponse> {
