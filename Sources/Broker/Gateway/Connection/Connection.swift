@@ -34,6 +34,8 @@ package final class Connection {
     var quotas = ConnectionQuotas()
     var fetches = ConnectionFetches()
     var produces = ConnectionProduces()
+    /// By coordinator shard.
+    var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool) -> Void>] = [:]
     var workerResponses = WorkerResponses()
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?

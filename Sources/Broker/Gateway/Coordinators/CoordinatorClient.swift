@@ -94,6 +94,18 @@ package final class CoordinatorClient: CorePart {
         _ call: CoordinatorCall<Logic, Value>, for request: Request?, until deadline: Instant?,
         _ done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
+        let (number, mustWait) = request?.connection.coordinatorRetries[call.shard, default: .init()].issue() ?? (0, false)
+        if mustWait {
+            retry(call, number, for: request, until: deadline, done)
+        } else {
+            send(call, number, for: request, until: deadline, done)
+        }
+    }
+
+    private func send<Logic, Value: Sendable>(
+        _ call: CoordinatorCall<Logic, Value>, _ number: Int, for request: Request?, until deadline: Instant?,
+        _ done: @escaping (Result<Value, CoordinatorError>) -> Void
+    ) {
         on(
             localNode.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
@@ -106,10 +118,23 @@ package final class CoordinatorClient: CorePart {
                 guard runtime.now < deadline, request?.connection.isOpen ?? true else { return done(result) }
                 var call = call
                 call.operation = call.again ?? call.operation
-                _ = runtime.setTimer(at: runtime.now + Self.electionRetry) { [weak self] in
-                    self?.ask(call, for: request, until: deadline, done)
-                }
+                retry(call, number, for: request, until: deadline, done)
             })
+    }
+
+    private func retry<Logic, Value: Sendable>(
+        _ call: CoordinatorCall<Logic, Value>, _ number: Int, for request: Request?, until deadline: Instant?,
+        _ done: @escaping (Result<Value, CoordinatorError>) -> Void
+    ) {
+        let resume: (Bool) -> Void = { [weak self] isOvertaken in
+            guard !isOvertaken else { return done(.failure(.notCoordinator(leader: nil))) }
+            self?.send(call, number, for: request, until: deadline, done)
+        }
+        guard request?.connection.coordinatorRetries[call.shard]?.add(resume, as: number) ?? true else { return }
+        _ = runtime.setTimer(at: runtime.now + Self.electionRetry) {
+            guard let due = request?.connection.coordinatorRetries[call.shard]?.takeAll() else { return resume(false) }
+            for (operation, isOvertaken) in due { operation(isOvertaken) }
+        }
     }
 
     /// Runs an operation that may give a transactional producer a new id. It is retried while the coordinator waits for the controller to

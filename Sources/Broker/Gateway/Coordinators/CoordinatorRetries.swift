@@ -1,0 +1,25 @@
+/// Keeps the operations of one connection on one coordinator shard in order while they wait for an election. Otherwise an older commit
+/// could replace a newer one, or arrive after the heartbeat that gives its partition away.
+struct CoordinatorRetries<Operation> {
+    private var issued = 0
+    private var waiting: [(number: Int, operation: Operation)] = []
+
+    /// - Returns: the number of a new operation, and whether it must wait for earlier ones.
+    mutating func issue() -> (number: Int, mustWait: Bool) {
+        issued += 1
+        return (issued, !waiting.isEmpty)
+    }
+
+    /// - Returns: whether it is the first to wait.
+    mutating func add(_ operation: Operation, as number: Int) -> Bool {
+        waiting.append((number, operation))
+        return waiting.count == 1
+    }
+
+    /// Takes the waiting operations, in order. One is overtaken if a later one is not waiting, and so may have taken effect.
+    mutating func takeAll() -> [(operation: Operation, isOvertaken: Bool)] {
+        let (sorted, last) = (waiting.sorted { $0.number < $1.number }, issued)
+        waiting = []
+        return sorted.enumerated().map { place, item in (item.operation, last - item.number > sorted.count - 1 - place) }
+    }
+}
