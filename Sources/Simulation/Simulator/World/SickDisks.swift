@@ -49,6 +49,8 @@ struct SickDisks {
         else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
         try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
+        // A replica that is far behind cannot stand in for the hanging one.
+        try wait(120, "a replica does not catch up") { haveReplicasCaughtUp }
         // The other nodes learn of a recovery a little later.
         try world.run(until: world.queue.now + 500_000_000)
         let victim = world.nodes[Int.random(in: world.nodes.indices, using: &random)]
@@ -83,6 +85,12 @@ struct SickDisks {
     private func groupsLed(without victim: SimulatedNode) -> Set<RaftGroupID> {
         let cores = world.nodes.filter { $0 !== victim }.flatMap { $0.alive?.cores ?? [] }
         return Set(cores.flatMap { $0.replication.groups.filter($0.replication.isLed) })
+    }
+
+    private var haveReplicasCaughtUp: Bool {
+        world.nodes.flatMap { $0.alive?.cores ?? [] }.allSatisfy { core in
+            world.groups.compactMap(core.replication.replica).allSatisfy { $0.last.rawValue >= world.committed($0.group).lastIndex }
+        }
     }
 
     var isEveryVoterPresent: Bool {
