@@ -57,10 +57,9 @@ package final class RecordSchema: Sendable {
     /// - Throws: a `FormatError`.
     package init(type: String, texts: [String]) throws {
         textBytes = texts.reduce(0) { $0 + $1.utf8.count }
-        let budget = StepBudget(SchemaLimits().stepsMax, for: "parsing the schema")
         switch type {
-        case "AVRO" where !texts.isEmpty: parsed = .avro(try AvroParser.parse(texts, strict: false, budget))
-        case "PROTOBUF": parsed = .protobuf(try ProtoSchema.linking(texts.map { SchemaImport(name: "", text: $0) }, budget))
+        case "AVRO" where !texts.isEmpty: parsed = .avro(try AvroParser.parseForDecoding(texts))
+        case "PROTOBUF": parsed = .protobuf(try ProtoSchema.forDecoding(texts))
         case "JSON": parsed = .json
         default: throw FormatError("the schema type \(type.prefix(40)) is not supported")
         }

@@ -43,6 +43,30 @@ private let jsonText = #"{"a": [1.5e3, -0, true, null, {"b": "\ud83d\ude00\n"}],
         #expect(try decode(protoPayload, proto(protoText)) == expected)
     }
 
+    @Test(arguments: [
+        "option [x]=1;", "option (x)=[[1]];", "message N { reserved 5 to 3; }", "message 1N { int32 2a=1 [x y]; }", "service S { x }",
+        "package a; import x;", "enum F { A=0 [(x):1]; }",
+    ])
+    func aProtobufFlawThatDecodingCanSkipChangesNothing(flaw: String) throws {
+        #expect(try decode(protoPayload, proto(protoText + flaw)) == decode(protoPayload, proto(protoText)))
+    }
+
+    @Test func aDescriptorNeedsNoValidNames() throws {
+        // The message M has the int32 field "a b".
+        let descriptor: [UInt8] = [0x22, 14, 0x0A, 1, 0x4D, 0x12, 9, 0x0A, 3, 0x61, 0x20, 0x62, 0x18, 1, 0x28, 5]
+        #expect(try decode([0, 8, 1], proto(Data(descriptor).base64EncodedString())) == #"{"a b":1}"#)
+    }
+
+    @Test func anAvroFlawThatDecodingCanSkipChangesNothing() throws {
+        let long = String(repeating: "\u{301}", count: 600)
+        let branches: [String] = [
+            String(repeating: "{'type':'array','items':", count: 110) + "'int'" + String(repeating: "}", count: 110),
+            "{'type':'fixed','name':'F','size':3000000000,'doc':'a\(long)','aliases':['a\(long)']}",
+            "{'type':'fixed','name':'a.b.F','size':1},{'type':'record','name':'a.R','fields':[{'name':1,'type':'b.F'}]}",
+        ]
+        for branch in branches { #expect(try decode([0, 2], avro(quoted("['int',\(branch)]"))) == "1") }
+    }
+
     @Test func jsonKeepsItsNumbersAndItsOrder() throws {
         let expected = #"{"a":[1.5e3,-0,true,null,{"b":"😀\n"}],"c":18446744073709551617}"#
         #expect(try decode(Array(jsonText.utf8), RecordSchema(type: "JSON", texts: [])) == expected)

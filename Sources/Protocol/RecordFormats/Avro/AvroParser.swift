@@ -8,6 +8,7 @@ struct AvroParser {
     private var schema = AvroSchema()
     private var named: [String: Int] = [:]
     private var isStrict = false
+    private var isForDecoding = false
     /// The types before this one come from referenced schemas.
     private var firstOwnType = 0
 
@@ -15,7 +16,7 @@ struct AvroParser {
 
     /// - Parameters:
     ///   - texts: the referenced schemas, each before those that use it, and then the schema itself.
-    ///   - strict: whether to check the last text against the specification. Otherwise anything that can decode records is accepted.
+    ///   - strict: whether to check the last text against the specification.
     static func parse(_ texts: [String], strict: Bool, _ budget: StepBudget) throws -> AvroSchema {
         var parser = AvroParser(budget)
         for (index, text) in texts.enumerated() {
@@ -26,6 +27,17 @@ struct AvroParser {
             parser.schema.root = root
             if !isLast, let name = parser.schema.details[root].name { parser.schema.imported.insert(name.full) }
             if parser.isStrict { try parser.checkOwnTypes(against: earlier) }
+        }
+        return parser.schema
+    }
+
+    /// The result is never printed or compared, so the limits of the JSON parser suffice, and aliases are left out.
+    static func parseForDecoding(_ texts: [String]) throws -> AvroSchema {
+        var parser = AvroParser(StepBudget(.max, for: "parsing the schema"))
+        parser.isForDecoding = true
+        for text in texts {
+            let root = try parser.add(JSONValue(parsing: ArraySlice(text.utf8), allowingComments: true), in: "", depth: 0)
+            parser.schema.root = root
         }
         return parser.schema
     }
@@ -42,7 +54,7 @@ struct AvroParser {
     }
 
     private mutating func add(_ json: JSONValue, in namespace: String, depth: Int) throws -> Int {
-        try FormatLimits.check(depth: depth)
+        if !isForDecoding { try FormatLimits.check(depth: depth) }
         try budget.charge(namespace)
         if let items = json.items { return try union(items, in: namespace, depth: depth) }
         guard json.literal == nil else { throw json.mismatch(expected: "a type") }
@@ -58,10 +70,9 @@ struct AvroParser {
             return add(name == "map" ? .map(item) : .array(item), name, json)
         case "record", "error", "enum", "fixed": return try define(name, json, in: namespace, depth: depth)
         default:
-            guard let index = named[try AvroSchema.Name(name, in: namespace).full] ?? named[name] else {
-                throw FormatError("the type \(name) is not defined")
-            }
-            return index
+            if let index = named[try AvroSchema.Name(name, in: namespace).full] ?? named[name] { return index }
+            guard isForDecoding, let relative = named["\(namespace).\(name)"] else { throw FormatError("the type \(name) is not defined") }
+            return relative
         }
     }
 
@@ -114,7 +125,7 @@ struct AvroParser {
             schema.types[index] = .enumeration(symbols)
             schema.details[index].defaultSymbol = fallback
         case "fixed":
-            guard let size = json["size"]?.integer, size >= 0, size <= Int32.max else {
+            guard let size = json["size"]?.integer, size >= 0, size <= Int32.max || isForDecoding else {
                 throw FormatError("the fixed type \(name.full) has no valid size")
             }
             schema.types[index] = .fixed(size: size, AvroSchema.logical(json))
@@ -128,7 +139,8 @@ struct AvroParser {
     }
 
     private mutating func field(_ json: JSONValue, of record: AvroSchema.Name, depth: Int) throws -> AvroSchema.Field {
-        guard let name = json["name"]?.string else { throw FormatError("a field of \(record.full) has no name") }
+        let fallback: String? = isForDecoding ? "" : nil
+        guard let name = json["name"]?.string ?? fallback else { throw FormatError("a field of \(record.full) has no name") }
         return try FormatError.inside(".\(name)") {
             let type = try add(required("type", of: json), in: record.namespace, depth: depth + 1)
             let order = json["order"].map { $0.string?.lowercased() ?? "" } ?? "ascending"
@@ -151,7 +163,7 @@ struct AvroParser {
     }
 
     private func strings(_ name: String, of json: JSONValue) throws -> [String] {
-        guard let value = json[name] else { return [] }
+        guard let value = json[name], !isForDecoding || name != "aliases" else { return [] }
         try require(value.items?.allSatisfy { $0.string != nil } == true, "\"\(name)\" must be a list of strings")
         return value.items?.map { $0.string ?? "" } ?? []
     }

@@ -4,7 +4,7 @@ import SwiftProtobuf
 struct ProtoDescriptorReader {
     private typealias FieldDescriptor = Google_Protobuf_FieldDescriptorProto
 
-    private static let keywords = Dictionary(uniqueKeysWithValues: ProtoSchema.scalars.map { ($1, $0) })
+    static let keywords = Dictionary(uniqueKeysWithValues: ProtoSchema.scalars.map { ($1, $0) })
     /// As in protoc. SwiftProtobuf needs much stack for each level.
     static let depthMax = 32
 

@@ -128,6 +128,23 @@ struct ProtoSchema: Sendable {
         return schema
     }
 
+    /// Accepts whatever has enough structure to decode records. Otherwise it throws the full parser's error, which names the line.
+    static func forDecoding(_ texts: [String]) throws -> ProtoSchema {
+        func newBudget() -> StepBudget { StepBudget(SchemaLimits().stepsMax, for: "parsing the schema") }
+        do {
+            return try linking(texts.map { SchemaImport(name: "", text: $0) }, newBudget())
+        } catch let failure {
+            var schema = try builtIn.get()
+            let budget = newBudget()
+            do {
+                for text in texts { try schema.add(ProtoOutline.parse(text), at: "", budget) }
+            } catch {
+                throw failure
+            }
+            return schema
+        }
+    }
+
     /// Adds .proto text, or a descriptor in base64.
     mutating func add(_ source: SchemaImport, _ budget: StepBudget) throws -> ProtoFile {
         guard let bytes = Data(base64Encoded: source.text) else {
@@ -192,7 +209,8 @@ struct ProtoSchema: Sendable {
         for type in declarations.allMessages(with: fields) {
             let (name, index) = (try FormatLimits.qualified(type.name, in: scope), messages.count)
             try budget.charge(10 + name.utf8.count / 16)
-            messages.append(Message(name: name, isMapEntry: type.isMapEntry, isImplied: indexes.count >= declarations.messages.count))
+            let isImplied = indexes.count >= declarations.messages.count || name.hasSuffix(ProtoOutline.entrySuffix)
+            messages.append(Message(name: name, isMapEntry: type.isMapEntry, isImplied: isImplied))
             types[name] = .message(index)
             origins[name, default: []].append(path)
             scopes.append(Scope(name: name, extends: type.nested.extends, message: (index, type)))
