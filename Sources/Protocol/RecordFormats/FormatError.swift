@@ -65,6 +65,17 @@ final class StepBudget {
     func charge(_ text: String) throws { try charge(1 + text.utf8.count / 16) }
 }
 
+/// The steps that the records of one batch share. Each record also has its own limit.
+package final class BatchBudget {
+    private(set) var left: Int
+
+    package init(steps: Int) { left = steps }
+
+    package var isExceeded: Bool { left < 0 }
+
+    package func spend(_ steps: Int) { left -= steps }
+}
+
 extension StringProtocol {
     /// The beginning of untrusted text, for a message.
     func excerpt(_ bytesMax: Int = 100) -> String {

@@ -131,16 +131,19 @@ package final class ParsedSchema: Sendable {
     /// - Parameters:
     ///   - framing: what follows the schema id, in the header or in the data.
     ///   - payload: the data, if the id is in a header.
-    package func validate(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil) throws(FormatError) {
-        let budget = Self.budget(for: payload ?? framing, "validating the record")
+    package func validate(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil, within batch: BatchBudget? = nil) throws(FormatError) {
+        let steps = Self.steps(for: payload ?? framing, within: batch)
+        let budget = StepBudget(steps, for: "validating the record")
+        defer { batch?.spend(steps - budget.remaining) }
         try FormatError.reporting {
             switch model {
             case .avro(let schema):
                 var output = JSONWriter(workMax: budget.remaining, discards: true)
+                defer { batch?.spend(output.work) }
                 try AvroReader.read(payload ?? framing, as: schema, into: &output)
             case .protobuf(_, let schema):
                 var input = PayloadReader(framing)
-                let types = try schema.candidates(at: &input)
+                let types = try schema.candidates(at: &input) { try budget.charge($0) }
                 try ProtoValidator(schema: schema, budget: budget).check(payload ?? input.rest, asOneOf: types)
             case .json(_, let schema): try JSONValidator(schema: schema, budget: budget).check(JSONValue(parsing: payload ?? framing))
             }
@@ -148,13 +151,17 @@ package final class ParsedSchema: Sendable {
     }
 
     /// The name that `RecordNameStrategy` uses: Avro's full name, the message that the record's indexes name, or the JSON Schema's title.
-    package func recordName(after framing: ArraySlice<UInt8>) throws(FormatError) -> String? {
+    package func recordName(after framing: ArraySlice<UInt8>, within batch: BatchBudget? = nil) throws(FormatError) -> String? {
         switch model {
         case .avro(let schema): return schema.details[schema.root].name?.full
         case .json(let document, _): return document["title"]?.string
         case .protobuf(_, let schema):
             var input = PayloadReader(framing)
-            return try FormatError.reporting { try schema.candidates(at: &input).last.map { schema.messages[$0].name } }
+            let steps = Self.steps(for: framing, within: batch)
+            let budget = StepBudget(steps, for: "finding the record's message")
+            defer { batch?.spend(steps - budget.remaining) }
+            let types: [Int] = try FormatError.reporting { try schema.candidates(at: &input) { try budget.charge($0) } }
+            return types.last.map { schema.messages[$0].name }
         }
     }
 
@@ -177,8 +184,8 @@ package final class ParsedSchema: Sendable {
         }
     }
 
-    /// The work for a record is proportional to its size, so that a batch of tiny records cannot occupy a thread.
-    private static func budget(for payload: ArraySlice<UInt8>, _ activity: String) -> StepBudget {
-        StepBudget(5000 + 32 * payload.count, for: activity)
+    private static func steps(for payload: ArraySlice<UInt8>, within batch: BatchBudget?) -> Int {
+        let own: Int = 5000 + 32 * payload.count
+        return max(0, min(own, batch?.left ?? own))
     }
 }

@@ -161,7 +161,7 @@ package final class RecordSchema: Sendable {
         case .json: try json.write(JSONValue(parsing: payload ?? framing))
         case .protobuf(let schema):
             var input = PayloadReader(framing)
-            let types = try schema.candidates(at: &input)
+            let types = try schema.candidates(at: &input) { try json.charge($0) }
             try ProtoReader(schema: schema).read(payload ?? input.rest, asOneOf: types, into: &json)
         }
     }

@@ -86,6 +86,18 @@ def test_validation_accepts_only_nulls_and_ids_of_the_subject(node: Node) -> Non
     assert len(values(node, topic)) == 5
 
 
+def test_a_batch_of_tiny_records_cannot_take_unlimited_work(node: Node) -> None:
+    topic = create(node, BY_ID, PAYLOADS)
+    # Three bytes declare 1,200 items.
+    value = framed(register(node, f"{topic}-value", '{"type":"array","items":"null"}'), b"\xe0\x12\0")
+    assert send(node, topic, value) is None
+    producer, errors = Producer({"bootstrap.servers": node.address, "linger.ms": 60_000, "compression.type": "lz4"}), set()
+    for _ in range(10_000):
+        producer.produce(topic, value, partition=0, on_delivery=lambda error, _: errors.add(error and error.code()))
+    assert producer.flush(DEADLINE) == 0
+    assert KafkaError.INVALID_RECORD in errors
+
+
 def test_keys_are_validated_under_their_record_name(node: Node) -> None:
     strategy = "confluent.key.subject.name.strategy=io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"
     topic = create(node, "confluent.key.schema.validation=true", strategy)

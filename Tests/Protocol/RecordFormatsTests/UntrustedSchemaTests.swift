@@ -55,6 +55,23 @@ import Testing
         try schema.validate(after: inValue)
     }
 
+    @Test(arguments: samples.indices) func theRecordsOfABatchShareABudget(index: Int) throws {
+        let (schema, batch) = (try parsed(samples[index].type, samples[index].text), BatchBudget(steps: 2000))
+        let bytes = try schema.encode(json: ArraySlice(quoted(samples[index].json).utf8))
+        var accepted = 0
+        while accepted < 2000, failure({ try schema.validate(after: bytes[...], within: batch) }) == nil { accepted += 1 }
+        #expect(accepted > 0 && accepted < 2000)
+    }
+
+    @Test func findingAMessageAmongManyMapsIsCharged() throws {
+        let maps = (1...100).map { "map<int32,int32> m\($0)=\($0);" }.joined()
+        let schema = try parsed(.protobuf, "message A { \(maps) message B {} }")
+        let batch = BatchBudget(steps: 40)
+        #expect(try schema.recordName(after: [4, 0, 0], within: batch) == "A.B")
+        let error = failure { try schema.validate(after: [4, 0, 0], within: batch) }
+        #expect(error?.isOverLimit == true && batch.isExceeded)
+    }
+
     @Test func aSyntaxErrorNamesItsLine() {
         let error = failure { try parsed(.avro, "{\r\n'type':'int',\r\n}") }
         #expect(error?.description == "line 3: invalid JSON at byte 18")

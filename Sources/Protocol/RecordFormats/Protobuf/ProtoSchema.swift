@@ -298,14 +298,15 @@ struct ProtoSchema: Sendable {
     /// Reads the message indexes of Confluent's wire format: the path from the top of the file to the record's message.
     ///
     /// - Returns: the messages that the path may mean; at least one.
-    func candidates(at input: inout PayloadReader) throws -> [Int] {
+    func candidates(at input: inout PayloadReader, charge: (Int) throws -> Void) throws -> [Int] {
         let count = try input.zigzag()
         guard count >= 0, count <= FormatLimits.depthMax else { throw FormatError("it claims to have \(count) message indexes") }
         var (scopes, found) = ([roots], [Int]())
         // A count of 0 is short for the first message.
         for _ in 0..<max(1, count) {
             let index = count == 0 ? 0 : try input.zigzag()
-            found = scopes.flatMap { candidates(at: index, among: $0) }
+            found = []
+            for scope in scopes { found += try candidates(at: index, among: scope, charge: charge) }
             guard !found.isEmpty else { throw FormatError("the schema has no message at index \(index)") }
             guard found.count <= Self.candidatesMax else { throw FormatError("its message indexes are ambiguous") }
             scopes = found.map { messages[$0].nested }
@@ -315,10 +316,12 @@ struct ProtoSchema: Sendable {
 
     /// Some serializers count the entry types of maps, and others do not. A registry may also reorder the text, so any number of a
     /// message's `map` fields may have preceded a nested message. A descriptor lists the entry types in their places.
-    private func candidates(at index: Int, among choices: [Int]) -> [Int] {
+    private func candidates(at index: Int, among choices: [Int], charge: (Int) throws -> Void) throws -> [Int] {
+        try charge(1)
         guard choices.indices.contains(index) else { return [] }
         let generated = choices.reversed().prefix { messages[$0].isImplied }.count
         if generated == 0, !messages[choices[index]].isMapEntry { return [choices[index]] }
+        try charge(choices.count / 4)
         let declared = choices.filter { !messages[$0].isMapEntry && !messages[$0].isImplied }
         return Array(declared.prefix(index + 1).dropFirst(max(0, index - (choices.count - declared.count))))
     }

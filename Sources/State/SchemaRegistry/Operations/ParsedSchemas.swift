@@ -18,17 +18,20 @@ package final class ParsedSchemas: Sendable {
 
     package init(limits: RegistryLimits) { self.limits = limits }
 
-    func parsed(_ schema: StoredSchema, in image: RegistryImage) throws -> ParsedSchema {
+    /// - Parameter batch: pays for parsing, because its records may alternate between more schemas than the cache holds.
+    func parsed(_ schema: StoredSchema, in image: RegistryImage, within batch: BatchBudget? = nil) throws -> ParsedSchema {
         let key = ObjectIdentifier(schema)
         if let known = cache.withLock({ $0.entries[key]?.parsed }) { return known }
         let content = schema.content
         let parsed = try ParsedSchema(
             type: content.type, text: content.text(), imports: Self.imports(of: content.references, in: image), strict: false)
+        // A Protobuf schema also holds the built-in imports.
+        let bytes: Int = parsed.textBytes + (content.type == .protobuf ? 6 << 10 : 256)
+        batch?.spend(bytes)
         cache.withLock { cache in
             if cache.bytes > Self.cacheBytesMax { cache = Cache() }
             cache.entries[key] = (schema, parsed)
-            // A Protobuf schema also holds the built-in imports.
-            cache.bytes += parsed.textBytes + (content.type == .protobuf ? 6 << 10 : 256)
+            cache.bytes += bytes
         }
         return parsed
     }

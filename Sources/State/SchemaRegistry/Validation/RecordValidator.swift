@@ -22,6 +22,9 @@ package struct RecordValidator {
 
     /// Further invalid records of a batch are not reported.
     private static let faultsMax = 100
+    /// A batch's budget grows with its size as it was sent, so compression does not raise it.
+    private static let batchSteps = 20_000_000
+    private static let stepsPerByte = 32
 
     private let rules: SchemaValidation
     private let topic: String
@@ -31,6 +34,8 @@ package struct RecordValidator {
     private var accepted: (key: Identifier?, value: Identifier?)
     /// Spares a batch with alternating ids the search through a subject's versions.
     private var found: [Subject: [Identifier: StoredSchema]] = [:]
+    /// Nil if only ids are checked.
+    private var budget: BatchBudget?
 
     package init(_ rules: SchemaValidation, topic: String, image: RegistryImage, parser: ParsedSchemas) {
         (self.rules, self.topic, self.image, self.parser) = (rules, topic, image, parser)
@@ -40,6 +45,7 @@ package struct RecordValidator {
     package mutating func validate(_ batch: RecordBatch, limit: Int) throws(RecordsError) -> Verdict {
         var (faults, mayBeOutdated, index) = ([RecordFault](), false, Int32(0))
         let (keys, values) = (rules.key, rules.value)
+        if rules.parsesSchemas { budget = BatchBudget(steps: Self.batchSteps + Self.stepsPerByte * batch.bytes.readableBytes) }
         try batch.forEachRecord(limit: limit) { record in
             var isKey = true
             do {
@@ -49,6 +55,12 @@ package struct RecordValidator {
             } catch {
                 mayBeOutdated = mayBeOutdated || error is Unregistered
                 faults.append(RecordFault(index: index, message: "The \(isKey ? "key" : "value") of record \(index) is invalid: \(error)"))
+            }
+            if budget?.isExceeded == true {
+                if faults.last?.index == index { faults.removeLast() }
+                let advice = "lower the producer's batch.size, or simplify the schema"
+                faults.append(RecordFault(index: index, message: "Validating the batch is too much work at record \(index): \(advice)"))
+                return false
             }
             index += 1
             return faults.count < Self.faultsMax
@@ -96,7 +108,8 @@ package struct RecordValidator {
             throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)' in the built-in registry")
         }
         if rules.checksPayloads {
-            try parser.parsed(schema, in: image).validate(after: ArraySlice(framing), payload: payload.map { ArraySlice($0) })
+            let parsed = try parser.parsed(schema, in: image, within: budget)
+            try parsed.validate(after: ArraySlice(framing), payload: payload.map { ArraySlice($0) }, within: budget)
         } else if strategy == .topicName || schema.content.type != .protobuf {
             if isKey { accepted.key = id } else { accepted.value = id }
         }
@@ -130,7 +143,7 @@ package struct RecordValidator {
         guard let schema = places.compactMap({ image.schemas[$0]?.schema }).first else {
             throw Unregistered(description: "schema \(Self.text(id)) is not registered")
         }
-        guard let name = try parser.parsed(schema, in: image).recordName(after: ArraySlice(framing)) else {
+        guard let name = try parser.parsed(schema, in: image, within: budget).recordName(after: ArraySlice(framing), within: budget) else {
             throw FormatError("schema \(Self.text(id)) has no record name, which the topic's subject name strategy needs")
         }
         return name
