@@ -98,10 +98,14 @@ def test_an_import_keeps_ids_can_be_repeated_and_reports_conflicts(new_node: Cal
     # An interrupted import leaves this behind.
     call(target, "PUT", "/mode/money?force=true", {"mode": "IMPORT"})
     register(source, "later", record("later"))
+    register(source, "gone", record("gone"))
+    for query in ("", "?permanent=true"):
+        call(source, "DELETE", f"/subjects/gone{query}")
     assert "1 imported, 5 unchanged, 0 soft-deleted" in run()
     for path in ("/schemas?subjectPrefix=:*:&deleted=true", "/config", "/config/money", "/config/:.test:", "/mode/a-live", "/mode/money"):
         assert call(target, "GET", path, status=None) == call(source, "GET", path, status=None)
 
+    # Both registries skip the id that the source has deleted.
     taken = register(target, "own", record("own"))
     assert register(source, "money", record("d", name="Money")) == taken
     use("blocked", 4)

@@ -34,6 +34,14 @@ import Testing
         #expect(registry.image.retired.count > 0)
     }
 
+    @Test func onlyAnImportUsesReservedIDs() throws {
+        try registry.register("s", TestRegistry.avro("a"))
+        for id in [9, 5] { try registry.call("PUT /mode/t", #"{"mode":"IMPORT","maxId":\#(id)}"#) }
+        try registry.compact()
+        #expect(try registry.register("s", TestRegistry.avro("b")).id == 10)
+        #expect(try registry.register("t", TestRegistry.avro("c"), #""id":9,"#).id == 9)
+    }
+
     @Test func anOrdinaryElectionSkipsNoID() throws {
         try registry.register("s", TestRegistry.avro("a"))
         registry.epoch += 3

@@ -29,6 +29,9 @@ package final class RegistryImport {
     private var outcomes: [Key: Bool] = [:]
     /// The versions that the target has, each after those that it references.
     private var copied: [Key] = []
+    /// The source's contexts whose highest id has been read.
+    private var seenContexts: Set<String> = []
+    private var reservations: [(subject: String, id: Int, highest: Int)] = []
     /// The target's subjects that are in IMPORT mode for this run, with the mode of their own that they get afterwards.
     private var unlocked: [String: String?] = [:]
 
@@ -59,6 +62,7 @@ package final class RegistryImport {
             }
             progress(index + 1, subjects.count)
         }
+        try await checkReservations()
         // A version can be deleted only after those that reference it.
         for key in copied.reversed() where try await !live(key.subject).contains(key.number) {
             let subject = renamed(key.subject)
@@ -134,7 +138,33 @@ package final class RegistryImport {
         guard try await register(version, references: references) else { return false }
         outcomes[key] = true
         copied.append(key)
+        if seenContexts.insert(RecordSchema.context(of: key.subject)).inserted { try await reserveIDs(inContextOf: version) }
         return true
+    }
+
+    /// Old records may carry ids that the source has deleted permanently. A registry reports its highest id only along with a schema.
+    private func reserveIDs(inContextOf version: RegisteredVersion) async throws {
+        let subject = renamed(version.subject)
+        guard let wanted = try await highestID(in: source, beside: version.id, of: version.subject) else { return }
+        if let current = try await highestID(in: target, beside: version.id, of: subject), current >= wanted { return }
+        try await unlock(subject)
+        let body = JSONValue(members: ["mode": .string(Self.importMode), "maxId": .literal(String(wanted))])
+        try await target.send("PUT", RegistryClient.path("mode", subject) + "?force=true", body)
+        reservations.append((subject: subject, id: version.id, highest: wanted))
+    }
+
+    /// Other registries ignore a reservation. That does no harm if the highest id has been imported since.
+    private func checkReservations() async throws {
+        for (subject, id, highest) in reservations {
+            guard let current = try await highestID(in: target, beside: id, of: subject), current < highest else { continue }
+            report.problems.append(
+                "\(subject): the source has used ids up to \(highest) in this context, but the target may reuse those above \(current). "
+                    + "Register a new schema in the source, and import again")
+        }
+    }
+
+    private func highestID(in registry: RegistryClient, beside id: Int, of subject: String) async throws -> Int? {
+        try await registry.find("/schemas/ids/\(id)?fetchMaxId=true&subject=\(RecordSchema.percentEncoded(subject))")?["maxId"]?.integer
     }
 
     private func register(_ version: RegisteredVersion, references: [JSONValue]) async throws -> Bool {

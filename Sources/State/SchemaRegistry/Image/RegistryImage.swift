@@ -73,6 +73,7 @@ package struct RegistryImage: Sendable {
         case .retirement(let id, let guid):
             if retired.updateValue(guid, forKey: id) == nil { byteCount += Self.retiredBytes }
             index(id, as: guid)
+        case .reservation(let id): lastIDs[id.context] = max(lastIDs[id.context] ?? 0, id.id)
         case .marker(let marker): self.marker = marker
         }
     }

@@ -9,8 +9,10 @@ enum RegistryRecord: Sendable {
     case subjectDeletion(Subject, through: Int32?)
     case config(Subject, JSONValue?)
     case mode(Subject, RegistryMode?)
-    /// This case and the next are Martlet's own. Their key type is `NOOP`, which other readers of the format skip.
+    /// This case and the following are Martlet's own. Their key type is `NOOP`, which other readers of the format skip.
     case retirement(ContextID, SchemaGUID)
+    /// Another registry has assigned the ids up to this one, so only an import may use them.
+    case reservation(ContextID)
     case marker(LeaderMarker)
 
     var key: String {
@@ -23,6 +25,7 @@ enum RegistryRecord: Sendable {
         case .config(let subject, _): named("CONFIG", subject)
         case .mode(let subject, _): named("MODE", subject)
         case .retirement(let id, _): named("NOOP", Subject("retired-\(id.id)", in: id.context))
+        case .reservation(let id): named("NOOP", Subject("reserved", in: id.context))
         case .marker: named("NOOP", Subject("leader", in: Subject.defaultContext))
         }
     }
@@ -38,6 +41,7 @@ enum RegistryRecord: Sendable {
         case .config(_, let config): return config?.compactText
         case .mode(_, let mode): return mode.map { #"{"mode":"\#($0.rawValue)"}"# }
         case .retirement(let id, let guid): return #"{"id":\#(id.id),"guid":"\#(guid)"}"#
+        case .reservation(let id): return #"{"maxId":\#(id.id)}"#
         case .marker(let marker):
             return #"{"epoch":\#(marker.leader.epoch),"time":\#(marker.leader.time.milliseconds),"idFloor":\#(marker.idFloor)}"#
         }
@@ -59,6 +63,8 @@ enum RegistryRecord: Sendable {
             let time = WallTime(milliseconds: Int64(try Self.need(value["time"]?.integer)))
             let leader = SeenEpoch(try Self.need(value["epoch"]?.int32), at: time)
             self = .marker(LeaderMarker(leader: leader, idFloor: try Self.need(value["idFloor"]?.int32)))
+        case ("NOOP", let value?) where value["maxId"] != nil:
+            self = .reservation(ContextID(context: subject.context, id: try Self.need(value["maxId"]?.int32)))
         case ("NOOP", let value?):
             let id = ContextID(context: subject.context, id: try Self.need(value["id"]?.int32))
             self = .retirement(id, try Self.need(SchemaGUID(value["guid"]?.string ?? "")))

@@ -109,7 +109,18 @@ struct SubjectSettings {
             }
         }
         if image.modes[subject] == nil { try operation.requireRoom(for: 0) }
-        return RegistryOperation.Change(records: [.mode(subject, mode)], body: json(mode))
+        var records: [RegistryRecord] = [.mode(subject, mode)]
+        if mode == .importing { records += try reservation(in: subject.context) }
+        return RegistryOperation.Change(records: records, body: json(mode))
+    }
+
+    /// `maxId` is Martlet's own member. Records may still carry ids that the source of an import has deleted permanently.
+    private func reservation(in context: String) throws -> [RegistryRecord] {
+        guard let given = try request.json().given("maxId") else { return [] }
+        guard let id = given.int32, let last = image.lastIDs[context] else {
+            throw RegistryError(.invalidMode, "maxId must be a 32-bit integer, and needs a context that has a schema")
+        }
+        return id > last ? [.reservation(ContextID(context: context, id: id))] : []
     }
 
     func deleteMode(of subject: Subject) throws -> RegistryOperation.Change {
