@@ -44,7 +44,7 @@ package final class ParsedSchema: Sendable {
     /// - Parameters:
     ///   - text: for Protobuf, a .proto file or its descriptor in base64.
     ///   - imports: all that the schema references, directly or not, each before those that use it.
-    ///   - strict: false skips the checks that a schema from another registry may fail, such as those of names and defaults.
+    ///   - strict: false skips the checks that a schema from another registry may fail, such as those of names.
     package init(type: SchemaType, text: String, imports: [SchemaImport] = [], strict: Bool = true, limits: SchemaLimits = SchemaLimits())
         throws(FormatError)
     {
@@ -69,12 +69,19 @@ package final class ParsedSchema: Sendable {
         case .protobuf:
             var schema = try ProtoSchema.linking(imports, budget)
             let file = try schema.add(SchemaImport(name: ProtoSchema.rootFile, text: text), budget)
-            if strict { try ProtoRules(file, schema, budget).check() }
+            if strict { try ProtoRules(file, schema, references: imports.map(\.name), budget).check() }
             return (.protobuf(file, schema), try ProtoPrinter.text(of: file, budget))
         case .json:
             let document = try JSONValue.parseSchema(text).rewritten(numbers: JSONNumber.javaDecimalText)
             return (.json(document, try JSONSchemaParser.parse(document, imports, strict: strict, budget)), document.compactText)
         }
+    }
+
+    /// Rejects Avro defaults that do not match their types. Many schemas in use have some, so parsing accepts them.
+    package func checkDefaults() throws(FormatError) {
+        guard case .avro(let schema) = model else { return }
+        let budget = StepBudget(limits.stepsMax, for: "checking the defaults")
+        try FormatError.reporting { try AvroWriter.checkDefaults(in: schema, budget) }
     }
 
     /// Canonical text in which order and spelling no longer matter where they have no meaning.

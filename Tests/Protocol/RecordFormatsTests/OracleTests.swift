@@ -21,7 +21,11 @@ private struct OracleComparison {
         let type = try #require(SchemaType(rawValue: test["type"]?.string ?? ""))
         (line, self.type) = (line + 1, type)
         let imports = (test["imports"]?.items ?? []).map { SchemaImport(name: $0["name"]?.string ?? "", text: $0["text"]?.string ?? "") }
-        func parse(_ text: String?) throws -> ParsedSchema { try ParsedSchema(type: type, text: text ?? "", imports: imports) }
+        func parse(_ text: String?) throws -> ParsedSchema {
+            let result = try ParsedSchema(type: type, text: text ?? "", imports: imports)
+            try result.checkDefaults()
+            return result
+        }
         let schema: ParsedSchema
         do { schema = try parse(test["text"]?.string) } catch { return compare("rejected", false, test["valid"]?.boolean, "\(error)") }
         compare("accepted", true, test["valid"]?.boolean)

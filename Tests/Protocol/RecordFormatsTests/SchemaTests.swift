@@ -94,13 +94,12 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
     }
 
     private static let invalid: [(SchemaType, String, String)] = [
-        (.avro, record("{'name':'a','type':'string','default':null}"), "the default of R.a is not valid: expected string"),
         (.avro, record("{'name':'a-b','type':'int'}"), "\"a-b\" is not valid"), (.avro, "['int','int']", "int twice"),
         (.protobuf, message("int32 a=1; int32 b=1;"), "a and b both have the number 1"),
         (.protobuf, message("google.type.Money m=1;"), "needs import \"google/type/money.proto\""),
         (.protobuf, message("Other o=1;") + "import 'o.proto';", "o.proto has no reference"),
         (.protobuf, message("option map_entry=true; double key=1; bool value=2;"), "the keys of a map"),
-        (.protobuf, message("reserved 1; int32 a=1;"), "is reserved"), (.json, "{'items':{'type':'text'}}", "#/items/type"),
+        (.protobuf, "message M { extensions 1; optional int32 a=1; }", "is reserved"), (.json, "{'items':{'type':'text'}}", "#/items/type"),
         (.json, "{'$ref':'other.json'}", "nor in its references"), (.json, "{'pattern':'('}", "regular expression"),
     ]
 
@@ -108,6 +107,15 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         let error = try #require(failure { try parsed(type, text) })
         #expect(error.description.contains(reason) && !error.isOverLimit)
         _ = try ParsedSchema(type: type, text: quoted(text), strict: false)
+    }
+
+    @Test(arguments: [
+        "N n=1;", "enum A { X=0; } enum B { X=0; }", "enum A { X=1; Y=1; }", "reserved 1; int32 a=1;", "int32 a=19000;",
+        "oneof a { int32 a=1; }",
+    ])
+    func protobufThatConfluentAcceptsNeedNotSatisfyProtoc(body: String) throws {
+        let schema = try parsed(.protobuf, message(body) + "import 'b.proto';", ["a.proto": "message N {}"])
+        #expect(try schema.incompatibilities(with: schema, .backward) == [])
     }
 
     private static let changes: [(SchemaType, String, String, String)] = [
@@ -123,6 +131,7 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
             .json, closed("'a':{'maxLength':9}"), closed("'a':{'maxLength':5}"),
             "$.a: the new schema requires maxLength 5, but the old schema has 9"
         ),
+        (.json, closed("'b':{}"), "{'propertyNames':{'pattern':'^a'}}", "PATTERN_ADDED"),
         (.json, "{'enum':['a','b']}", "{'enum':['a']}", "rejects \"b\""),
     ]
 
@@ -146,6 +155,7 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         ("{'oneOf':[\(event("a")),\(event("b"))]}", "{'oneOf':[\(event("c")),\(event("b")),\(event("a"))]}"),
         ("{'oneOf':[{'type':'null'},\(closed(""))]}", "{'oneOf':[{'type':'null'},\(closed("'a':{}"))]}"),
         ("{'not':{'type':'number'}}", "{'not':{'type':'integer'}}"), (extended("'a':{}"), extended("'a':{},'b':{'type':'null'}")),
+        (closed("'ab':{}"), "{'propertyNames':{'pattern':'^a'}}"),
         ("{'items':[{}],'additionalItems':false}", "{'items':[{},{'type':'string'}],'additionalItems':false}"),
     ]
 

@@ -173,7 +173,7 @@ import Testing
                 let (stored, normalized) = try (
                     ParsedSchema(type: type, text: schema.canonicalText, strict: isStrict), schema.normalizedText()
                 )
-                guard isStrict else { return }
+                guard isStrict, failure({ try schema.checkDefaults() }) == nil else { return }
                 #expect(stored.canonicalText == schema.canonicalText, rerun)
                 let (again, found) = try (
                     ParsedSchema(type: type, text: normalized).normalizedText(), stored.incompatibilities(with: schema, .backward)

@@ -166,4 +166,10 @@ import Testing
         #expect(try registry.call("GET /subjects").text == #"["mine"]"#)
         #expect(try registry.call("GET /schemas").json.items?.count == 1)
     }
+
+    @Test func onlyNormalizationChecksAvroDefaults() throws {
+        let schema = #"{"type":"record","name":"R","fields":[{"name":"a","type":"string","default":null}]}"#
+        #expect(try registry.post("/subjects/s/versions?normalize=true", schema).text.contains("the default of R.a is not valid"))
+        #expect(try registry.register("s", schema).id == 1)
+    }
 }

@@ -178,21 +178,13 @@ struct AvroParser {
         }
     }
 
-    /// These checks need complete types, which a recursive type is only at the end.
+    /// This check needs complete types, which a recursive type is only at the end.
     private func checkOwnTypes(against imported: [String: Int]) throws {
         for index in firstOwnType..<schema.types.count {
             guard let name = schema.details[index].name else { continue }
             if let other = imported[name.full] {
                 let texts = try [index, other].map { try AvroPrinter.text(of: $0, in: schema, as: .resolved, budget) }
                 try require(texts[0] == texts[1], "the type \(name.full) is defined differently in a referenced schema")
-            }
-            guard case .record(let fields) = schema.types[index] else { continue }
-            for field in fields {
-                do {
-                    try AvroWriter.checkDefault(of: field, in: schema, budget)
-                } catch let error as FormatError where !error.isOverLimit {
-                    throw FormatError("the default of \(name.simple).\(field.name.excerpt()) is not valid: \(error.located)")
-                }
             }
         }
     }

@@ -14,9 +14,18 @@ struct AvroWriter {
         return writer.output
     }
 
-    static func checkDefault(of field: AvroSchema.Field, in schema: AvroSchema, _ budget: StepBudget) throws {
-        var writer = AvroWriter(schema: schema, budget: budget, isInDefault: true)
-        if let value = field.defaultValue { try writer.write(value, as: field.type, depth: 0) }
+    static func checkDefaults(in schema: AvroSchema, _ budget: StepBudget) throws {
+        for index in schema.types.indices {
+            guard case .record(let fields) = schema.types[index], let name = schema.details[index].name else { continue }
+            for field in fields {
+                var writer = AvroWriter(schema: schema, budget: budget, isInDefault: true)
+                do {
+                    if let value = field.defaultValue { try writer.write(value, as: field.type, depth: 0) }
+                } catch let error as FormatError where !error.isOverLimit {
+                    throw FormatError("the default of \(name.simple).\(field.name.excerpt()) is not valid: \(error.located)")
+                }
+            }
+        }
     }
 
     private mutating func write(_ value: JSONValue, as type: Int, depth: Int) throws {

@@ -22,7 +22,7 @@ final class JSONCompatibility {
     private var proven: [Claim] = []
     private var reused: Set<Claim> = []
     private var sameness: [[Int]: Bool] = [:]
-    private var depth = 0
+    private(set) var depth = 0
     /// A negation is compared with the roles reversed. That happens only once, or a recursive schema would never end.
     private var mayReverse = true
 

@@ -217,10 +217,21 @@ final class JSONKeywordComparison {
                 reportStricter("ADDITIONAL_PROPERTIES_REMOVED", "that there are no additional properties")
             }
         }
-        if let part = read[.propertyNames] {
+        if let part = read[.propertyNames], try !isClosed(toNamesOutside: part) {
             let names = try written.set(of: written.nodes.compactMap { $0[.propertyNames] }).narrowed(to: .string)
             found += try checker.compare(part, names, at: " (property names)")
         }
         try compareUnevaluated(.unevaluatedProperties)
+    }
+
+    /// Whether the writer lists all its properties, and the reader's subschema accepts their names.
+    private func isClosed(toNamesOutside part: Int) throws -> Bool {
+        for node in written.nodes where node.patternProperties.isEmpty {
+            guard let others = node[.additionalProperties], try written.set(of: [others]).types.isEmpty else { continue }
+            for name in node.properties.keys { try checker.budget.charge(name) }
+            let accepted = try checker.readerSet(of: [part])
+            return try node.properties.keys.sorted().allSatisfy { try accepted.contains(.string($0), depth: checker.depth) }
+        }
+        return false
     }
 }

@@ -1,4 +1,5 @@
-/// Rejects a new .proto file that clients could not load. An import may lack its reference as long as only options need it.
+/// Rejects a new .proto file that clients could not load. Java loads more than protoc does, and connectors generate such files.
+/// An import may lack its reference as long as only options need it.
 struct ProtoRules {
     private let file: ProtoFile
     private let schema: ProtoSchema
@@ -6,9 +7,10 @@ struct ProtoRules {
     /// The files whose types this one may use.
     private var visible: Set = [ProtoSchema.rootFile]
 
-    init(_ file: ProtoFile, _ schema: ProtoSchema, _ budget: StepBudget) {
+    /// - Parameter references: as in Confluent's registry, their types may be used whatever the imports call them.
+    init(_ file: ProtoFile, _ schema: ProtoSchema, references: [String], _ budget: StepBudget) {
         (self.file, self.schema, self.budget) = (file, schema, budget)
-        var open = file.imports.map(\.path)
+        var open: [String] = file.imports.map(\.path) + references
         while let path = open.popLast() { if visible.insert(path).inserted { open += schema.publicImports[path] ?? [] } }
     }
 
@@ -56,8 +58,7 @@ struct ProtoRules {
     private func check(_ declarations: ProtoFile.Declarations, with fields: [ProtoFile.Field], names: [String], in scope: String) throws {
         let fieldsAndExtensions = fields + declarations.extends.flatMap(\.fields)
         var names = names + declarations.allMessages(with: fields).map(\.name) + fieldsAndExtensions.map(\.name)
-        // The values of an enum are in the scope around it.
-        for type in declarations.enums { names += [type.name] + type.values.map(\.name) }
+        names += declarations.enums.map(\.name)
         try checkUnique(names, in: scope)
         for type in declarations.enums { try check(type, named: FormatLimits.qualified(type.name, in: scope)) }
         for extend in declarations.extends {
@@ -67,7 +68,8 @@ struct ProtoRules {
         for type in declarations.messages + fieldsAndExtensions.compactMap(\.group) {
             let name = try FormatLimits.qualified(type.name, in: scope)
             try checkFields(of: type, named: name)
-            try check(type.nested, with: type.allFields, names: type.oneofs.map(\.name), in: name)
+            try checkUnique(type.oneofs.map(\.name), in: name)
+            try check(type.nested, with: type.allFields, names: [], in: name)
         }
     }
 
@@ -82,14 +84,14 @@ struct ProtoRules {
             for field in oneof.fields { try check(field, in: name, isInOneof: true) }
         }
         try require(!file.isProto3 || type.extensions.isEmpty, name, "proto3 has no extension ranges")
-        try checkNumbers(type.allFields.map { ($0.name, $0.number) }, outside: type.reserved + type.extensions, mayRepeat: false, in: name)
+        try checkNumbers(type.allFields.map { ($0.name, $0.number) }, outside: type.extensions.flatMap(\.numbers), in: name)
     }
 
     private func check(_ field: ProtoFile.Field, in scope: String, isInOneof: Bool) throws {
         let place = "\(scope).\(field.name)"
         let kind = try kind(of: field.type, in: scope, at: place)
-        let isInRange = (1...ProtoFile.fieldNumberMax).contains(field.number) && !(19000...19999).contains(field.number)
-        try require(isInRange, place, "the number must be from 1 to \(ProtoFile.fieldNumberMax), and not from 19000 to 19999")
+        let isInRange = (1...ProtoFile.fieldNumberMax).contains(field.number)
+        try require(isInRange, place, "the number must be from 1 to \(ProtoFile.fieldNumberMax)")
         if isInOneof || field.mapKey != nil {
             try require(field.label.isEmpty, place, "a map, or a field in a oneof, cannot be \(field.label)")
         } else if file.isProto2 {
@@ -120,21 +122,17 @@ struct ProtoRules {
 
     private func check(_ type: ProtoFile.Enum, named name: String) throws {
         try require(!type.values.isEmpty, name, "the enum has no values")
-        try require(!file.isProto3 || type.values[0].number == 0, name, "the first value must be 0 in proto3")
-        let mayRepeat = type.options.word("allow_alias") == "true"
-        try checkNumbers(type.values.map { ($0.name, $0.number) }, outside: type.reserved, mayRepeat: mayRepeat, in: name)
+        try checkUnique(type.values.map(\.name), in: name)
     }
 
-    private func checkNumbers(_ members: [(String, Int)], outside reserved: [ProtoFile.Ranges], mayRepeat: Bool, in scope: String) throws {
-        let (names, ranges) = (Set(reserved.flatMap(\.names)), reserved.flatMap(\.numbers))
+    private func checkNumbers(_ members: [(String, Int)], outside ranges: [ClosedRange<Int>], in scope: String) throws {
         try budget.charge(members.count * ranges.count / 64)
         var owners: [Int: String] = [:]
         for (name, number) in members {
             if let other = owners.updateValue(name, forKey: number) {
-                try require(mayRepeat, scope, "\(other) and \(name) both have the number \(number)")
+                throw FormatError("\(scope): \(other) and \(name) both have the number \(number)")
             }
-            try require(!names.contains(name), scope, "the name \(name) is reserved")
-            try require(!ranges.contains { $0.contains(number) }, scope, "the number \(number) of \(name) is reserved")
+            try require(!ranges.contains { $0.contains(number) }, scope, "the number \(number) of \(name) is reserved for extensions")
         }
     }
 }

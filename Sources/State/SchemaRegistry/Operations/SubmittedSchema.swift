@@ -54,6 +54,9 @@ struct SubmittedSchema {
             parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: false)
             defect = error
         }
+        if normalizes, defect == nil {
+            do { try parsed.checkDefaults() } catch { defect = error }
+        }
         if !isImport { content.quotedText = (normalizes ? try parsed.normalizedText() : parsed.canonicalText).quoted }
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
