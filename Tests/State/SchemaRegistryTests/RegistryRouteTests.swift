@@ -172,4 +172,12 @@ import Testing
         #expect(try registry.post("/subjects/s/versions?normalize=true", schema).text.contains("the default of R.a is not valid"))
         #expect(try registry.register("s", schema).id == 1)
     }
+
+    @Test(arguments: ["/subjects/s", "/subjects/s/versions/1"]) func onlyAPermanentDeletionRemovesSettings(path: String) throws {
+        try registry.register("s", first)
+        try registry.call("PUT /config/s", #"{"compatibility":"FULL"}"#)
+        try registry.call("PUT /mode/s", #"{"mode":"READWRITE"}"#)
+        #expect(try codes("DELETE \(path)", "GET /config/s", "GET /mode/s") == [200, 200, 200])
+        #expect(try codes("DELETE \(path)?permanent=true", "GET /config/s", "GET /mode/s") == [200, 40408, 40409])
+    }
 }

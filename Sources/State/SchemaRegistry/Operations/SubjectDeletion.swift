@@ -21,7 +21,7 @@ struct SubjectDeletion {
         let doomed = isPermanent ? versions : live
         try requireUnreferenced(doomed)
         let records = isPermanent ? removal(of: doomed) : [.subjectDeletion(subject, through: versions.last?.number)]
-        return RegistryOperation.Change(records: records + settingsRemoval, body: doomed.map { "\($0.number)" }.jsonArray)
+        return RegistryOperation.Change(records: records, body: doomed.map { "\($0.number)" }.jsonArray)
     }
 
     /// - Parameter number: nil for the latest.
@@ -31,8 +31,7 @@ struct SubjectDeletion {
         try requireOrder(isSoftDeleted: version.isDeleted, name, .versionSoftDeleted, .versionNotSoftDeleted)
         try requireUnreferenced([version])
         version.isDeleted = true
-        var records = isPermanent ? removal(of: [version]) : [.version(key(version), version)]
-        if !isPermanent, versions.count(where: { !$0.isDeleted }) == 1 { records += settingsRemoval }
+        let records = isPermanent ? removal(of: [version]) : [.version(key(version), version)]
         return RegistryOperation.Change(records: records, body: "\(version.number)")
     }
 
@@ -69,12 +68,11 @@ struct SubjectDeletion {
             if image.schemas[id]?.uses.allSatisfy(keys.contains) == true { records.append(.retirement(id, version.schema.guid)) }
             records.append(.version(key(version), nil))
         }
-        return records + (doomed.count == versions.count ? [.subjectDeletion(subject, through: nil)] : [])
-    }
-
-    /// A subject's settings end with its last live version. An import keeps them, because it also copies deleted versions.
-    private var settingsRemoval: [RegistryRecord] {
-        guard isPermanent || image.mode(of: subject) != .importing else { return [] }
-        return (image.configs[subject] == nil ? [] : [.config(subject, nil)]) + (image.modes[subject] == nil ? [] : [.mode(subject, nil)])
+        guard doomed.count == versions.count else { return records }
+        // A subject's settings end when its last version is deleted permanently.
+        records.append(.subjectDeletion(subject, through: nil))
+        if image.configs[subject] != nil { records.append(.config(subject, nil)) }
+        if image.modes[subject] != nil { records.append(.mode(subject, nil)) }
+        return records
     }
 }
