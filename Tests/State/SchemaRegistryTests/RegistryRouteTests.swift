@@ -68,7 +68,7 @@ import Testing
         for schema in [first, second] { try registry.register("s", schema) }
         #expect(try registry.register("s", first).version == 1)
         for _ in 1...2 { #expect(try registry.register("s", first, #""version":-1,"#).version == 3) }
-        #expect(try registry.call("GET /subjects/s/versions/latest").id == 1)
+        #expect(try registry.call("GET /subjects/s/versions/latest").json["schema"]?.string == first)
     }
 
     @Test func aReferenceIsPinnedAndKeepsItsTarget() throws {
@@ -179,5 +179,17 @@ import Testing
         try registry.call("PUT /mode/s", #"{"mode":"READWRITE"}"#)
         #expect(try codes("DELETE \(path)", "GET /config/s", "GET /mode/s") == [200, 200, 200])
         #expect(try codes("DELETE \(path)?permanent=true", "GET /config/s", "GET /mode/s") == [200, 40408, 40409])
+    }
+
+    @Test func theVersionInTheMetadataFollowsTheVersion() throws {
+        func number(_ schema: String, _ more: String = "") throws -> String? {
+            try registry.register("s", schema, more).json["metadata"]?["properties"]?["confluent:version"]?.string
+        }
+        func claim(_ version: Int) -> String { #""metadata":{"properties":{"confluent:version":"\#(version)"}},"# }
+        #expect(try number(first) == nil)
+        for more in [#""version":2,"#, #""version":2,"#, "", #""metadata":{},"#, claim(9)] { #expect(try number(second, more) == "2") }
+        for version in [3, 3, 2] { #expect(try number(second, claim(version)) == String(version)) }
+        #expect(try number(TestRegistry.avro("c")) == "4")
+        #expect(try registry.post("/subjects/s", first, claim(1)).version == 1)
     }
 }

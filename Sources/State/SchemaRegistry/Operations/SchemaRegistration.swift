@@ -51,7 +51,8 @@ struct SchemaRegistration {
                 "Schema being registered is incompatible with an earlier schema for subject \"\(subject)\" (\(check.level.rawValue)): "
                     + problems.joined(separator: "\n"))
         }
-        let stored = StoredSchema(id: try id(for: schema), guid: schema.guid, content: schema.content, isVerbatim: false)
+        let numbered = try schema.numbered(number)
+        let stored = StoredSchema(id: try id(for: numbered), guid: numbered.guid, content: numbered.content, isVerbatim: false)
         return try change(SubjectVersion(number: number, schema: image.schemas[place(stored.id)]?.schema ?? stored), isNew: true)
     }
 

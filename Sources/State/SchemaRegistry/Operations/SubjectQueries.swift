@@ -95,5 +95,13 @@ struct SubjectQueries {
 }
 
 extension SchemaContent {
+    /// The metadata property that repeats the version's number. Kafka Connect's converters read it.
+    static let versionProperty = "confluent:version"
+
+    func numberedMetadata(_ number: Int32) throws -> String {
+        let added = try JSONValue(text: #"{"properties":{"\#(Self.versionProperty)":"\#(number)"}}"#)
+        return try JSONValue(text: metadata ?? "{}").overlaid(with: added, depth: 1).compactText
+    }
+
     func property(_ name: String) throws -> String? { try metadata.flatMap { try JSONValue(text: $0)["properties"]?[name]?.string } }
 }

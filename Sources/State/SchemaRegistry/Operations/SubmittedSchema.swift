@@ -7,23 +7,27 @@ struct SubmittedSchema {
     /// A look-up parses at most this many versions that may be the same schema in another spelling.
     private static let respellingsMax = 100
 
-    let content: SchemaContent
-    let guid: SchemaGUID
+    private(set) var content: SchemaContent
+    private(set) var guid: SchemaGUID
     let parsed: ParsedSchema
     let id: Int32?
     let version: Int32?
     /// Why it may be looked up or imported, but not be registered anew.
     private(set) var defect: (any Error)?
     private let operation: RegistryOperation
+    private let subject: Subject
     private let normalizes: Bool
     private let hasOwnContract: Bool
+    /// The version that the request's own metadata names.
+    private let claimedVersion: Int?
 
     /// - Parameter isImport: keeps everything as it is, so that the GUID stays the same.
     init(_ operation: RegistryOperation, _ subject: Subject, isImport: Bool = false) throws {
         let (body, image) = (try operation.request.json(), operation.image)
-        self.operation = operation
+        (self.operation, self.subject) = (operation, subject)
         (id, version) = (try Self.number("id", in: body), try Self.number("version", in: body))
         hasOwnContract = body.given("metadata") != nil || body.given("ruleSet") != nil
+        claimedVersion = Int(body["metadata"]?["properties"]?[SchemaContent.versionProperty]?.string ?? "")
         normalizes = !isImport && (operation.request.flag("normalize") || image.setting("normalize", of: subject)?.boolean == true)
         let latest = isImport ? nil : image.versions(of: subject).last?.schema.content
 
@@ -103,15 +107,39 @@ struct SubmittedSchema {
         }
     }
 
-    /// The newest of the versions that is this schema. Without metadata and rules of its own, it matches whatever a version has.
+    /// The form to store as a new version. Its metadata has the number if the request names a version, or if it had a number already.
+    func numbered(_ number: Int32) throws -> SubmittedSchema {
+        let (isLatest, earlier) = (try operation.request.demandsLatestVersion(), try content.property(SchemaContent.versionProperty))
+        guard version != nil || isLatest || earlier != nil else { return self }
+        var result = self
+        result.content.metadata = try content.numberedMetadata(number)
+        result.guid = try SchemaGUID(of: result.content)
+        return result
+    }
+
+    /// The version that is this schema: the one that its metadata names, or else the newest.
     func match(among versions: [SubjectVersion]) throws -> SubjectVersion? {
+        if let claimedVersion {
+            if let same = try newestMatch(among: versions.filter({ Int($0.number) == claimedVersion })) { return same }
+            // Naming the next version asks for a new one. Any other number must not, or each repetition would add a version.
+            let last = Int(operation.image.versions(of: subject, withDeleted: true).last?.number ?? 0)
+            if claimedVersion == last + 1 { return nil }
+        }
+        return try newestMatch(among: versions)
+    }
+
+    /// Without metadata and rules of its own, the schema matches whatever a version has.
+    private func newestMatch(among versions: [SubjectVersion]) throws -> SubjectVersion? {
         if let same = versions.last(where: { $0.schema.guid == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        let candidates = versions.filter { version in
+        let (deadline, metadata) = (CheckDeadline(operation), try content.numberedMetadata(0))
+        let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content
-            return other.type == content.type && (!hasOwnContract || other.metadata == content.metadata && other.ruleSet == content.ruleSet)
+            guard other.type == content.type else { return false }
+            guard hasOwnContract else { return true }
+            try deadline.check()
+            return try other.ruleSet == content.ruleSet && other.numberedMetadata(0) == metadata
         }
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        let deadline = CheckDeadline(operation)
         return try candidates.suffix(Self.respellingsMax).last { version in
             try deadline.check()
             return try isRespelling(of: version.schema)
