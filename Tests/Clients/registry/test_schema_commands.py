@@ -110,7 +110,7 @@ def test_an_import_keeps_ids_can_be_repeated_and_reports_conflicts(new_node: Cal
     assert register(source, "money", record("d", name="Money")) == taken
     use("blocked", 4)
     output = run(status=1)
-    assert f"money, version 4: Id {taken} belongs to another schema" in output and "its reference Money was not imported" in output
+    assert f"money, version 4: Overwrite new schema with id {taken} is not permitted" in output and "its reference Money was not imported" in output
     run("--context", "old")
     assert call(target, "GET", "/subjects/:.old:money/versions/4")["id"] == taken
 

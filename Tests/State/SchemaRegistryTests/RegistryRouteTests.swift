@@ -192,4 +192,18 @@ import Testing
         #expect(try number(TestRegistry.avro("c")) == "4")
         #expect(try registry.post("/subjects/s", first, claim(1)).version == 1)
     }
+
+    @Test func messagesBeginAsClientsExpect() throws {
+        try registry.register("s", first)
+        try registry.register("u", user, reference)
+        func check(_ reply: TestRegistry.Reply, _ start: String) {
+            let message: String = reply.json["message"]?.string ?? ""
+            #expect(message.hasPrefix(start))
+        }
+        try check(registry.call("GET /subjects/x/versions"), "Subject 'x' not found.")
+        try check(registry.call("DELETE /subjects/s"), "One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=s,")
+        try check(registry.register("s", #""int""#), "Schema being registered is incompatible with an earlier schema")
+        try check(registry.register("s", second, #""version":5,"#), "Version is not one more than previous version")
+        try check(registry.register("s", "{"), "Invalid schema")
+    }
 }

@@ -29,19 +29,19 @@ struct SchemaRegistration {
         // This works in every mode, because serializers register their schema whenever they start.
         if let known = try schema.match(among: candidates.filter { $0.number == schema.version ?? $0.number }) {
             if let id = schema.id, id != known.schema.id {
-                throw RegistryError(.idMismatch, "The schema is already registered with id \(known.schema.id), not \(id)")
+                throw RegistryError(.idMismatch, "Schema already registered with id \(known.schema.id) instead of input id \(id)")
             }
             return try change(known, isNew: false)
         }
         try operation.requireWritable(subject)
         guard image.mode(of: subject) == .readWrite else {
-            throw RegistryError(.notPermitted, "Subject \(subject) is in IMPORT mode: give an id, or set the mode to READWRITE")
+            throw RegistryError(.notPermitted, "Subject \(subject) is not in read-write mode: give an id, or end IMPORT mode")
         }
         guard schema.id == nil else { throw RegistryError(.notPermitted, "Subject \(subject) is not in import mode: omit the id") }
         if let defect = schema.defect { throw defect }
         let number = try nextVersion()
         guard schema.version ?? number == number else {
-            throw RegistryError(.invalidSchema, "Invalid schema: the next version of subject '\(subject)' is \(number)")
+            throw RegistryError(.invalidSchema, "Version is not one more than previous version: the next of '\(subject)' is \(number)")
         }
         let check = CompatibilityCheck(operation, subject)
         let problems = try check.problems(of: schema, with: live)
@@ -59,7 +59,7 @@ struct SchemaRegistration {
     private func importing(_ schema: SubmittedSchema, as id: Int32) throws -> RegistryOperation.Change {
         let known = image.schemas[place(id)]?.schema
         guard known?.guid ?? image.retired[place(id)] ?? schema.guid == schema.guid else {
-            throw RegistryError(.notPermitted, "Id \(id) belongs to another schema, even if that was deleted: import into a new context")
+            throw RegistryError(.notPermitted, "Overwrite new schema with id \(id) is not permitted. " + "It belongs to another schema, even if that was deleted: import into a new context")
         }
         try requireUniqueGUID(of: schema)
         let existing = image.versions(of: subject, withDeleted: true).last { version in

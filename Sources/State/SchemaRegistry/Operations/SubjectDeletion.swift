@@ -52,9 +52,10 @@ struct SubjectDeletion {
             }
             guard let user = users.min() else { continue }
             let name = operation.access.shows(user.subject) ? "version \(user.number) of '\(user.subject)'" : "another subject"
+            let target = "{magic=1,keytype=SCHEMA,subject=\(subject),version=\(version.number)}"
             throw RegistryError(
                 .referenced,
-                "One or more references exist to version \(version.number) of '\(subject)': first delete \(name)\(isPermanent ? " permanently" : "")"
+                "One or more references exist to the schema \(target). First delete \(name)\(isPermanent ? " permanently" : "")"
             )
         }
     }

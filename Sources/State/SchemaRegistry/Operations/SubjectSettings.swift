@@ -56,7 +56,7 @@ struct SubjectSettings {
         let value = member.value
         func choice(_ what: String, of allowed: [String]) throws -> JSONValue {
             guard let text = value.string?.uppercased(), allowed.contains(text) else {
-                throw RegistryError(.invalidLevel, "Invalid compatibility \(what). Use one of \(allowed.joined(separator: ", "))")
+                throw RegistryError(.invalidLevel, "Invalid compatibility \(what). Valid values are \(allowed.joined(separator: ", "))")
             }
             return .string(text)
         }
@@ -98,7 +98,7 @@ struct SubjectSettings {
 
     func setMode(of subject: Subject) throws -> RegistryOperation.Change {
         guard let mode = RegistryMode(rawValue: try request.json()["mode"]?.string?.uppercased() ?? "") else {
-            throw RegistryError(.invalidMode, "Invalid mode. Use one of \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
+            throw RegistryError(.invalidMode, "Invalid mode. Valid values are \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         if mode == .importing {
             // An import chooses ids, which all subjects of the context share.
