@@ -138,7 +138,9 @@ package final class ParsedSchema: Sendable {
     /// - Parameters:
     ///   - framing: what follows the schema id, in the header or in the data.
     ///   - payload: the data, if the id is in a header.
-    package func validate(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil, within batch: BatchBudget? = nil) throws(FormatError) {
+    package func validate(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil, within batch: BatchBudget? = nil)
+        throws(FormatError)
+    {
         let steps = Self.steps(for: payload ?? framing, within: batch)
         let budget = StepBudget(steps, for: "validating the record")
         defer { batch?.spend(steps - budget.remaining) }

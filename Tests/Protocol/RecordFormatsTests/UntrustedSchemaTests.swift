@@ -37,7 +37,7 @@ import Testing
             failure { try json("{'type':'string'}").incompatibilities(with: choices, .backward) },
             failure { try doubling.validate(after: [0x31]) },
             failure { try json("{'pattern':'^(a+)+$'}").validate(after: ArraySlice(quoted("'\(nested("a", "!", "", 60))'").utf8)) },
-            failure { try ParsedSchema(type: .avro, text: quoted(defaults), limits: limits) },
+            failure { try ParsedSchema(type: .avro, text: quoted(defaults), limits: limits).checkDefaults() },
         ]
         for error in errors { #expect(error?.isOverLimit == true && error?.description.contains("too much work") == true, "\(errors)") }
     }

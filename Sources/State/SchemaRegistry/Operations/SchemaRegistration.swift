@@ -59,7 +59,10 @@ struct SchemaRegistration {
     private func importing(_ schema: SubmittedSchema, as id: Int32) throws -> RegistryOperation.Change {
         let known = image.schemas[place(id)]?.schema
         guard known?.guid ?? image.retired[place(id)] ?? schema.guid == schema.guid else {
-            throw RegistryError(.notPermitted, "Overwrite new schema with id \(id) is not permitted. " + "It belongs to another schema, even if that was deleted: import into a new context")
+            throw RegistryError(
+                .notPermitted,
+                "Overwrite new schema with id \(id) is not permitted. "
+                    + "It belongs to another schema, even if that was deleted: import into a new context")
         }
         try requireUniqueGUID(of: schema)
         let existing = image.versions(of: subject, withDeleted: true).last { version in

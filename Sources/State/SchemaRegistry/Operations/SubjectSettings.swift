@@ -98,7 +98,8 @@ struct SubjectSettings {
 
     func setMode(of subject: Subject) throws -> RegistryOperation.Change {
         guard let mode = RegistryMode(rawValue: try request.json()["mode"]?.string?.uppercased() ?? "") else {
-            throw RegistryError(.invalidMode, "Invalid mode. Valid values are \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
+            throw RegistryError(
+                .invalidMode, "Invalid mode. Valid values are \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         if mode == .importing {
             // An import chooses ids, which all subjects of the context share.

@@ -94,7 +94,9 @@ enum RegistryRoute: Sendable {
         if text.lowercased() == "latest" || text == "-1" { return nil }
         guard let number = Int32(text), number > 0 else {
             throw RegistryError(
-                .invalidVersion, "The specified version '\(text)' is not a valid version id. " + "Allowed values are between [1, 2^31-1] and the string \"latest\"")
+                .invalidVersion,
+                "The specified version '\(text)' is not a valid version id. "
+                    + "Allowed values are between [1, 2^31-1] and the string \"latest\"")
         }
         return number
     }

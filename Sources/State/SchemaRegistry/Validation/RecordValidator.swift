@@ -1,6 +1,7 @@
 package import ClusterMetadata
 import HashTreeCollections
 package import KafkaRecords
+import NIOCore
 import RecordFormats
 
 /// Checks that the records of a produced batch have registered schemas.
