@@ -175,6 +175,17 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         #expect(try new.incompatibilities(with: old, .backward, lenient: true) == [])
     }
 
+    @Test func closedAlternativesMayOverlapOnlyWhereTheyAlreadyDid() throws {
+        func choice(_ branches: [String]) throws -> ParsedSchema {
+            let list: String = branches.map { closed("'id':{},\($0)") }.joined(separator: ",")
+            return try parsed(.json, "{'oneOf':[\(list)]}")
+        }
+        let old = try choice(["'a':{}", "'b':{}"])
+        #expect(try choice(["'a':{},'x':{}", "'b':{}", "'c':{}"]).incompatibilities(with: old, .backward) == [])
+        #expect(try choice(["'a':{},'b':{}", "'b':{}"]).incompatibilities(with: old, .backward) != [])
+        #expect(try old.incompatibilities(with: choice(["'a':{}"]), .backward) != [])
+    }
+
     @Test func aOneOfWithAHundredEventsIsComparedWithinTheBudget() throws {
         let versions = try [100, 101].map {
             try parsed(.json, "{'oneOf':[\((0..<$0).map { Self.event("e\($0)") }.joined(separator: ","))]}")

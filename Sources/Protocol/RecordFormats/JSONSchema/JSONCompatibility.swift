@@ -154,7 +154,19 @@ final class JSONCompatibility {
         guard mayReverse else { return false }
         let reverse = JSONCompatibility(reader: writer, writer: reader, direction, lenient: false, budget)
         (reverse.depth, reverse.mayReverse) = (depth, false)
-        return try written.excluded.contains { try reverse.compare($0, accepted).isEmpty }
+        if try written.excluded.contains(where: { try reverse.compare($0, accepted).isEmpty }) { return true }
+        // Closed objects without required properties overlap, at least in `{}`. That is harmless if the writer excludes the overlap too.
+        guard written.types.intersection(accepted.types) == .object, let names = try written.closedNames() else { return false }
+        for node in written.excluded {
+            let rival = try written.set(of: [node])
+            guard try rival.checksOnlyProperties(depth: depth) else { continue }
+            let coversOverlap = try names.allSatisfy { (name: String) throws -> Bool in
+                let values = try accepted.property(name)
+                return try rival.property(name).key.nodes.allSatisfy { try reverse.compare($0, values).isEmpty }
+            }
+            if coversOverlap { return true }
+        }
+        return false
     }
 
     private func compareConditions(_ read: [JSONSchema.Keyword: Int], _ written: JSONValueSet) throws -> Findings {

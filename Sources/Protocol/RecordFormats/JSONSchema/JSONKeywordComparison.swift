@@ -226,12 +226,8 @@ final class JSONKeywordComparison {
 
     /// Whether the writer lists all its properties, and the reader's subschema accepts their names.
     private func isClosed(toNamesOutside part: Int) throws -> Bool {
-        for node in written.nodes where node.patternProperties.isEmpty {
-            guard let others = node[.additionalProperties], try written.set(of: [others]).types.isEmpty else { continue }
-            for name in node.properties.keys { try checker.budget.charge(name) }
-            let accepted = try checker.readerSet(of: [part])
-            return try node.properties.keys.sorted().allSatisfy { try accepted.contains(.string($0), depth: checker.depth) }
-        }
-        return false
+        guard let names = try written.closedNames() else { return false }
+        let accepted = try checker.readerSet(of: [part])
+        return try names.allSatisfy { try accepted.contains(.string($0), depth: checker.depth) }
     }
 }

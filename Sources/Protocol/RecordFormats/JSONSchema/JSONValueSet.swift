@@ -46,6 +46,28 @@ final class JSONValueSet {
 
     func property(_ name: String) throws -> JSONValueSet { try set(of: nodes.flatMap { try $0.schemas(for: name, budget) }) }
 
+    /// The only properties that an object can have; nil if it is open.
+    func closedNames() throws -> [String]? {
+        for node in nodes where node.patternProperties.isEmpty {
+            guard let others = node[.additionalProperties], try self.set(of: [others]).types.isEmpty else { continue }
+            for name in node.properties.keys { try budget.charge(name) }
+            return node.properties.keys.sorted()
+        }
+        return nil
+    }
+
+    /// True only if the subschemas accept every object whose properties are each valid.
+    func checksOnlyProperties(depth: Int) throws -> Bool {
+        for node in nodes {
+            let rules = node.assertions
+            guard node.anyOf.isEmpty, node.oneOf.isEmpty, node.dependentSchemas.isEmpty, rules.dependentRequired.isEmpty,
+                rules.values == nil, rules.outsideReference == nil, rules.propertyCount.max == .max,
+                node.subschemas.keys.allSatisfy({ $0 == .additionalProperties })
+            else { return false }
+        }
+        return try contains(.object([]), depth: depth)
+    }
+
     func item(at index: Int) throws -> JSONValueSet {
         try budget.charge(nodes.count)
         return try set(of: nodes.compactMap { $0.item(at: index) })
