@@ -37,7 +37,7 @@ import Testing
             failure { try json("{'type':'string'}").incompatibilities(with: choices, .backward) },
             failure { try doubling.validate(after: [0x31]) },
             failure { try json("{'pattern':'^(a+)+$'}").validate(after: ArraySlice(quoted("'\(nested("a", "!", "", 60))'").utf8)) },
-            failure { try ParsedSchema(type: .avro, text: quoted(defaults), limits: limits) },
+            failure { try ParsedSchema(type: .avro, text: quoted(defaults), limits: limits).checkDefaults() },
         ]
         for error in errors { #expect(error?.isOverLimit == true && error?.description.contains("too much work") == true, "\(errors)") }
     }
@@ -53,6 +53,23 @@ import Testing
         let (inName, inValue) = (ArraySlice(quoted("{'a\(plain)':1}").utf8), ArraySlice(quoted("{'a':'a\(plain)'}").utf8))
         #expect(failure { try schema.validate(after: inName) }?.isOverLimit == true)
         try schema.validate(after: inValue)
+    }
+
+    @Test(arguments: samples.indices) func theRecordsOfABatchShareABudget(index: Int) throws {
+        let (schema, batch) = (try parsed(samples[index].type, samples[index].text), BatchBudget(steps: 2000))
+        let bytes = try schema.encode(json: ArraySlice(quoted(samples[index].json).utf8))
+        var accepted = 0
+        while accepted < 2000, failure({ try schema.validate(after: bytes[...], within: batch) }) == nil { accepted += 1 }
+        #expect(accepted > 0 && accepted < 2000)
+    }
+
+    @Test func findingAMessageAmongManyMapsIsCharged() throws {
+        let maps = (1...100).map { "map<int32,int32> m\($0)=\($0);" }.joined()
+        let schema = try parsed(.protobuf, "message A { \(maps) message B {} }")
+        let batch = BatchBudget(steps: 40)
+        #expect(try schema.recordName(after: [4, 0, 0], within: batch) == "A.B")
+        let error = failure { try schema.validate(after: [4, 0, 0], within: batch) }
+        #expect(error?.isOverLimit == true && batch.isExceeded)
     }
 
     @Test func aSyntaxErrorNamesItsLine() {
@@ -156,7 +173,7 @@ import Testing
                 let (stored, normalized) = try (
                     ParsedSchema(type: type, text: schema.canonicalText, strict: isStrict), schema.normalizedText()
                 )
-                guard isStrict else { return }
+                guard isStrict, failure({ try schema.checkDefaults() }) == nil else { return }
                 #expect(stored.canonicalText == schema.canonicalText, rerun)
                 let (again, found) = try (
                     ParsedSchema(type: type, text: normalized).normalizedText(), stored.incompatibilities(with: schema, .backward)

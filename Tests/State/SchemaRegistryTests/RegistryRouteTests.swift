@@ -68,7 +68,7 @@ import Testing
         for schema in [first, second] { try registry.register("s", schema) }
         #expect(try registry.register("s", first).version == 1)
         for _ in 1...2 { #expect(try registry.register("s", first, #""version":-1,"#).version == 3) }
-        #expect(try registry.call("GET /subjects/s/versions/latest").id == 1)
+        #expect(try registry.call("GET /subjects/s/versions/latest").json["schema"]?.string == first)
     }
 
     @Test func aReferenceIsPinnedAndKeepsItsTarget() throws {
@@ -165,5 +165,45 @@ import Testing
         #expect(try registry.call("PUT /mode/mine?force=true", #"{"mode":"IMPORT"}"#).code == 40301)
         #expect(try registry.call("GET /subjects").text == #"["mine"]"#)
         #expect(try registry.call("GET /schemas").json.items?.count == 1)
+    }
+
+    @Test func onlyNormalizationChecksAvroDefaults() throws {
+        let schema = #"{"type":"record","name":"R","fields":[{"name":"a","type":"string","default":null}]}"#
+        #expect(try registry.post("/subjects/s/versions?normalize=true", schema).text.contains("the default of R.a is not valid"))
+        #expect(try registry.register("s", schema).id == 1)
+    }
+
+    @Test(arguments: ["/subjects/s", "/subjects/s/versions/1"]) func onlyAPermanentDeletionRemovesSettings(path: String) throws {
+        try registry.register("s", first)
+        try registry.call("PUT /config/s", #"{"compatibility":"FULL"}"#)
+        try registry.call("PUT /mode/s", #"{"mode":"READWRITE"}"#)
+        #expect(try codes("DELETE \(path)", "GET /config/s", "GET /mode/s") == [200, 200, 200])
+        #expect(try codes("DELETE \(path)?permanent=true", "GET /config/s", "GET /mode/s") == [200, 40408, 40409])
+    }
+
+    @Test func theVersionInTheMetadataFollowsTheVersion() throws {
+        func number(_ schema: String, _ more: String = "") throws -> String? {
+            try registry.register("s", schema, more).json["metadata"]?["properties"]?["confluent:version"]?.string
+        }
+        func claim(_ version: Int) -> String { #""metadata":{"properties":{"confluent:version":"\#(version)"}},"# }
+        #expect(try number(first) == nil)
+        for more in [#""version":2,"#, #""version":2,"#, "", #""metadata":{},"#, claim(9)] { #expect(try number(second, more) == "2") }
+        for version in [3, 3, 2] { #expect(try number(second, claim(version)) == String(version)) }
+        #expect(try number(TestRegistry.avro("c")) == "4")
+        #expect(try registry.post("/subjects/s", first, claim(1)).version == 1)
+    }
+
+    @Test func messagesBeginAsClientsExpect() throws {
+        try registry.register("s", first)
+        try registry.register("u", user, reference)
+        func check(_ reply: TestRegistry.Reply, _ start: String) {
+            let message: String = reply.json["message"]?.string ?? ""
+            #expect(message.hasPrefix(start))
+        }
+        try check(registry.call("GET /subjects/x/versions"), "Subject 'x' not found.")
+        try check(registry.call("DELETE /subjects/s"), "One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=s,")
+        try check(registry.register("s", #""int""#), "Schema being registered is incompatible with an earlier schema")
+        try check(registry.register("s", second, #""version":5,"#), "Version is not one more than previous version")
+        try check(registry.register("s", "{"), "Invalid schema")
     }
 }

@@ -217,10 +217,17 @@ final class JSONKeywordComparison {
                 reportStricter("ADDITIONAL_PROPERTIES_REMOVED", "that there are no additional properties")
             }
         }
-        if let part = read[.propertyNames] {
+        if let part = read[.propertyNames], try !isClosed(toNamesOutside: part) {
             let names = try written.set(of: written.nodes.compactMap { $0[.propertyNames] }).narrowed(to: .string)
             found += try checker.compare(part, names, at: " (property names)")
         }
         try compareUnevaluated(.unevaluatedProperties)
+    }
+
+    /// Whether the writer lists all its properties, and the reader's subschema accepts their names.
+    private func isClosed(toNamesOutside part: Int) throws -> Bool {
+        guard let names = try written.closedNames() else { return false }
+        let accepted = try checker.readerSet(of: [part])
+        return try names.allSatisfy { try accepted.contains(.string($0), depth: checker.depth) }
     }
 }

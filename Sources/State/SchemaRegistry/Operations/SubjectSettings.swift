@@ -56,7 +56,7 @@ struct SubjectSettings {
         let value = member.value
         func choice(_ what: String, of allowed: [String]) throws -> JSONValue {
             guard let text = value.string?.uppercased(), allowed.contains(text) else {
-                throw RegistryError(.invalidLevel, "Invalid compatibility \(what). Use one of \(allowed.joined(separator: ", "))")
+                throw RegistryError(.invalidLevel, "Invalid compatibility \(what). Valid values are \(allowed.joined(separator: ", "))")
             }
             return .string(text)
         }
@@ -98,7 +98,8 @@ struct SubjectSettings {
 
     func setMode(of subject: Subject) throws -> RegistryOperation.Change {
         guard let mode = RegistryMode(rawValue: try request.json()["mode"]?.string?.uppercased() ?? "") else {
-            throw RegistryError(.invalidMode, "Invalid mode. Use one of \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
+            throw RegistryError(
+                .invalidMode, "Invalid mode. Valid values are \(RegistryMode.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         if mode == .importing {
             // An import chooses ids, which all subjects of the context share.
@@ -109,7 +110,18 @@ struct SubjectSettings {
             }
         }
         if image.modes[subject] == nil { try operation.requireRoom(for: 0) }
-        return RegistryOperation.Change(records: [.mode(subject, mode)], body: json(mode))
+        var records: [RegistryRecord] = [.mode(subject, mode)]
+        if mode == .importing { records += try reservation(in: subject.context) }
+        return RegistryOperation.Change(records: records, body: json(mode))
+    }
+
+    /// `maxId` is Martlet's own member. Records may still carry ids that the source of an import has deleted permanently.
+    private func reservation(in context: String) throws -> [RegistryRecord] {
+        guard let given = try request.json().given("maxId") else { return [] }
+        guard let id = given.int32, let last = image.lastIDs[context] else {
+            throw RegistryError(.invalidMode, "maxId must be a 32-bit integer, and needs a context that has a schema")
+        }
+        return id > last ? [.reservation(ContextID(context: context, id: id))] : []
     }
 
     func deleteMode(of subject: Subject) throws -> RegistryOperation.Change {
