@@ -12,7 +12,9 @@ package enum ValueText {
 
     /// - Parameter bytes: exactly 16.
     package static func uuid(_ bytes: ArraySlice<UInt8>) -> String {
-        [(0, 4), (4, 2), (6, 2), (8, 2), (10, 6)].map { hex(bytes.dropFirst($0).prefix($1)) }.joined(separator: "-")
+        var text = Array(hex(bytes.prefix(16)).utf8)
+        for place in [20, 16, 12, 8] { text.insert(UInt8(ascii: "-"), at: min(place, text.count)) }
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// Nil outside the years 1 to 9999.

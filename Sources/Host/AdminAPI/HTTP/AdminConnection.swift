@@ -31,7 +31,9 @@ final class AdminConnection: ChannelDuplexHandler {
     private var isReadHeldBack = false
     /// Whether the last response is in progress or has been sent.
     private var isEnding = false
-    private var deadline: Scheduled<Void>?
+    private var deadline = NIODeadline.distantFuture
+    /// Each request postpones the deadline, so the timer is left to fire early.
+    private var timer: (due: NIODeadline, task: Scheduled<Void>)?
     /// Produces the next event of an event stream.
     private var nextEvent: Task<Void, Never>?
     /// The pending response to a console request.
@@ -47,7 +49,7 @@ final class AdminConnection: ChannelDuplexHandler {
     func handlerAdded(context: ChannelHandlerContext) { close(context, in: router.limits.idleMax) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        deadline?.cancel()
+        timer?.task.cancel()
         nextEvent?.cancel()
         // nginx's status for "client closed request". It appears only in the metrics.
         if let promise = consoleResponse { promise.succeed(.text(HTTPResponseStatus(statusCode: 499), "the browser has disconnected")) }
@@ -108,7 +110,7 @@ final class AdminConnection: ChannelDuplexHandler {
         guard !isResponding, !isEnding, let next = waiting.popFirst() else { return }
         isResponding = true
         router.slots.value.note(.working, of: context.channel)
-        deadline?.cancel()
+        deadline = .distantFuture
         switch next {
         case .request(let request, let head):
             if !head.isKeepAlive { isEnding = true }
@@ -200,8 +202,18 @@ final class AdminConnection: ChannelDuplexHandler {
     }
 
     private func close(_ context: ChannelHandlerContext, in duration: Duration) {
-        deadline?.cancel()
-        deadline = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(duration)) { context.close(promise: nil) }
+        deadline = .now() + TimeAmount(duration)
+        watchDeadline(context)
+    }
+
+    private func watchDeadline(_ context: ChannelHandlerContext) {
+        guard deadline < timer?.due ?? .distantFuture else { return }
+        timer?.task.cancel()
+        let task = context.eventLoop.assumeIsolated().scheduleTask(deadline: deadline) {
+            self.timer = nil
+            if self.deadline <= .now() { context.close(promise: nil) } else { self.watchDeadline(context) }
+        }
+        timer = (deadline, task)
     }
 
     /// The current time in HTTP's date format (RFC 9110, 5.6.7).

@@ -23,7 +23,9 @@ package struct AdminHosts: Sendable {
         if page?.isForEverybody == true || page == .metrics && metricsAreOpen { return true }
         let host = Self.normalized(host)
         // Without a dot it is an IPv6 address, or a name such as localhost or a Compose service.
-        if !host.contains(".") || names.contains(host) || Self.privateSuffixes.contains(where: { host.hasSuffix($0) }) { return true }
+        if !host.utf8.contains(UInt8(ascii: ".")) || names.contains(host) || Self.privateSuffixes.contains(where: { host.hasSuffix($0) }) {
+            return true
+        }
         var (version4, version6) = (in_addr(), in6_addr())
         return inet_pton(AF_INET, host, &version4) == 1 || inet_pton(AF_INET6, host, &version6) == 1
     }
