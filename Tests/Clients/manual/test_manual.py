@@ -56,7 +56,7 @@ def test_the_recipes_copy_a_record_and_a_tombstone_and_find_the_node_healthy(tmp
 
 def test_the_queue_page_rejects_a_record_and_redrives_it(tmp_path: pathlib.Path) -> None:
     start = Block(0, "martlet serve >log 2>&1 &\nuntil martlet health; do sleep 0.2; done\n")
-    assert printed_lines("queues.md", [start, *blocks_of("docs/start/queues.md")], tmp_path).count("welcome, Bob") == 2
+    assert printed_lines("queues.md", [start, *blocks_of("docs/start/queues.md")], tmp_path).count("second message") == 2
 
 
 def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:
