@@ -12,7 +12,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-from release import TIMEOUT, Clients, Failure, Release, until
+from release import HERE, TIMEOUT, Clients, Failure, Release, until
 
 
 def require(condition: object, detail: object) -> None:
@@ -39,7 +39,7 @@ class Proof:
         self.passed = self.failed = 0
 
     def run(self) -> None:
-        for step in (self.install, self.secure, self.refuse_setting):
+        for step in (self.install, self.secure, self.register_schema, self.refuse_setting):
             self.check(step)
         with contextlib.closing(Clients(self.release, "app-load", self.config)) as clients:
             clients.report()
@@ -102,6 +102,7 @@ class Proof:
         release, password = self.release, secrets.token_hex(16)
         release.kubectl("create", "secret", "generic", "app", "--from-file=password=/dev/stdin", stdin=password)
         acls = [{"topic": "app-", "prefixed": True, "allow": ["read", "write"]}, {"group": "*", "allow": ["read"]}]
+        acls.append({"subject": "app-", "prefixed": True, "allow": ["read", "write"]})
         users = [{"name": name, "passwordSecret": {"name": "app", "key": "password"}, "acls": acls} for name in ("app", "former")]
         host = f"{release.name}-ext-bootstrap"
         release.apply(auth={"enabled": True, "users": users}, external={"mode": "single", "type": "ClusterIP", "host": host})
@@ -109,6 +110,16 @@ class Proof:
         self.round_trip("app-single", f"{host}:9096")
         with refused("TOPIC_AUTHORIZATION_FAILED"):
             release.kubectl("exec", release.pod(0), "--", "env", f"MARTLET_PASSWORD={password}", "martlet", "consume", "through-0", "--user", "app")
+
+    def register_schema(self) -> None:
+        """The Service has the schema registry, with the clients' TLS, users and ACLs"""
+        release = self.release
+        command = ["exec", "-i", "clients", "--", "python3", "-c", (HERE / "register.py").read_text()]
+        subjects = f"https://{release.name}.{release.name}.svc:8081/subjects"
+        release.kubectl(*command, f"{subjects}/app-value/versions", stdin=json.dumps(self.config))
+        require("app-value" in release.martlet("schemas", "list"), "the subject is not listed")
+        with refused("HTTP Error 403"):
+            release.kubectl(*command, f"{subjects}/other-value/versions", stdin=json.dumps(self.config))
 
     def refuse_setting(self) -> None:
         """A misspelt setting is refused before any pod is replaced"""
