@@ -6,9 +6,11 @@ import Synchronization
 final class LoopScheduler: Sendable {
     /// The time between two samples of ``ThreadDemand``.
     private static let sampleInterval = TimeAmount.milliseconds(100)
-    /// While the threads use less than `idleShare` of a processor, long runs are looked for only this often.
+    /// On an idle node, long runs are looked for only this often. Its threads use less than `idleShare` of a processor, and wake up
+    /// fewer than `idleRests` times in a sample.
     private static let idleInterval = TimeAmount.milliseconds(50)
     private static let idleShare = 0.05
+    private static let idleRests = 15
 
     let poller: Poller
     private let schedule: Mutex<LoopSchedule>
@@ -86,7 +88,8 @@ final class LoopScheduler: Sendable {
                 demand.sample(processors: processors, hasBacklog: rests == last.rests && !schedule.queue.isEmpty)
                 schedule.threadsWanted = demand.threads
             }
-            interval = processors < Self.idleShare && !hadLongRun ? Self.idleInterval : LoopSchedule.longRun
+            let isIdle = processors < Self.idleShare && rests - last.rests < Self.idleRests && !hadLongRun
+            interval = isIdle ? Self.idleInterval : LoopSchedule.longRun
             hadLongRun = false
             last = (now, cpu, rests)
         }
