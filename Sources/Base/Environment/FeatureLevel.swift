@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(13)
+    public static let known = first...FeatureLevel(14)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -82,4 +82,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let shareGroups = FeatureLevel(12)
     /// Nodes serve the schema registry, and protect its topic.
     public static let schemaRegistry = FeatureLevel(13)
+    /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
+    public static let mirrors = FeatureLevel(14)
 }
