@@ -147,10 +147,17 @@ let package = Package(
                 "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", logging, bytes, deque,
             ]),
         module(
+            "Mirror",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway", bytes,
+                deque,
+            ]),
+        module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Mirror", bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -187,8 +194,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", bytes, deque,
-                algorithms,
+                "SchemaRegistry", "Mirror", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -357,7 +363,7 @@ let layers: KeyValuePairs<String, [String]> = [
         "ShareDelivery", "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
         "TransactionCoordinator", "SchemaRegistry",
     ],
-    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
+    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -380,7 +386,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry",
+    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

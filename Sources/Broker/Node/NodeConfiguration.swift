@@ -38,6 +38,8 @@ package struct NodeConfiguration: Sendable {
     package var newDirectoryID: UInt64?
     /// Sends the records of published topics to the other system; nil if none is configured.
     package var publisher: (any RecordPublisher)?
+    /// Connects to the sources of mirrors; nil if this node cannot.
+    package var sourceConnector: (any SourceConnector)?
     /// Whether the node serves the schema registry's API.
     package var servesRegistry = false
     /// Where the registry parses and compares schemas; nil if it has no threads of its own.
