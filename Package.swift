@@ -233,7 +233,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
                 "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
-                "NameResolution", "ArchiveFormat", "DisplayText", "Platform", "ArchiveRestore", nioHTTP1,
+                "NameResolution", "ArchiveFormat", "DisplayText", "Platform", "ArchiveRestore", "PeerCalls", nioHTTP1,
             ], flags: settingsUnoptimised),
         module(
             "WebConsole",
@@ -241,7 +241,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "ClusterMetadata", "Gateway", "TransportSecurity", "Node", "AdminAPI", "KafkaClient", "Browsing",
                 "NodeConfig",
-                "ClusterTools", "RecordFormats", "DisplayText", bytes, logging,
+                "ClusterTools", "RecordFormats", "DisplayText", "PeerCalls", bytes, logging,
             ], flags: settingsUnoptimised),
         module(
             "NodeServer",
@@ -256,7 +256,7 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
                 "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
-                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat", "DisplayText", "ArchiveRestore",
+                "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat", "DisplayText", "ArchiveRestore", "PeerCalls",
                 argumentParser, bytes,
             ], flags: settingsUnoptimised),
 

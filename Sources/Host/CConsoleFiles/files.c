@@ -12,7 +12,7 @@
       __has_include("history.js") && __has_include("login.js") && __has_include("cluster.js") && __has_include("settings.js") && \
       __has_include("topics.js") && __has_include("topic.js") && __has_include("records.js") && __has_include("groups.js") && \
       __has_include("group.js") && __has_include("picture.js") && __has_include("reset.js") && __has_include("transactions.js") && \
-      __has_include("queue.js") && \
+      __has_include("queue.js") && __has_include("mirrors.js") && \
       __has_include("record.js") && __has_include("record-text.js") && __has_include("record-export.js") && \
       __has_include("access.js") && __has_include("node.js") && __has_include("offset-history.js"))
 #error "a file of the console is missing"
@@ -25,7 +25,7 @@ __asm__(".pushsection .rodata\nmartlet_console_files:\n"
         ENTRY("index.html") ENTRY("console.css") ENTRY("icon.svg") ENTRY("main.js")
         ENTRY("api.js") ENTRY("dom.js") ENTRY("format.js") ENTRY("widgets.js")
         ENTRY("activity.js") ENTRY("deletion.js") ENTRY("acls.js") ENTRY("quotas.js")
-        ENTRY("schemas.js") ENTRY("subject.js")
+        ENTRY("schemas.js") ENTRY("subject.js") ENTRY("mirrors.js")
         ENTRY("history.js") ENTRY("login.js") ENTRY("cluster.js") ENTRY("settings.js")
         ENTRY("topics.js") ENTRY("topic.js") ENTRY("records.js") ENTRY("groups.js")
         ENTRY("record.js") ENTRY("record-text.js") ENTRY("record-export.js")

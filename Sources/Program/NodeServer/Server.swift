@@ -1,8 +1,10 @@
 import AdminAPI
 import ClusterMetadata
+import ClusterTools
 import Environment
 import Foundation
 import Gateway
+import KafkaClient
 import Logging
 import Metrics
 import Node
@@ -94,6 +96,7 @@ package struct Server {
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
+        configuration.sourceConnector = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())

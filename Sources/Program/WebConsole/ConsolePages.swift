@@ -26,6 +26,7 @@ struct ConsolePages: Sendable {
         case "delete-records-preview": try await RecordDeletionChange.preview(query, client)
         case "delete-offsets-preview": try await OffsetDeletionChange.preview(query, client)
         case "transactions": try await transactions()
+        case "mirrors": try await MirrorsPage(query, client)
         case "schemas": try await SchemaPages(self).list()
         case "subject": try await SchemaPages(self).subject()
         case "access": try await AccessLists(pages: self).page()

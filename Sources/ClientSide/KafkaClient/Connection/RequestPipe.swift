@@ -15,7 +15,8 @@ public final class RequestPipe: ChannelInboundHandler {
     private struct Pending {
         let correlationID: Int32
         let api: ApiKey
-        let headerVersion: Int16
+        /// Nil if the caller decodes the header.
+        let headerVersion: Int16?
         let deadline: NIODeadline
         let timeout: Duration
         let answer: Answer
@@ -34,7 +35,7 @@ public final class RequestPipe: ChannelInboundHandler {
     private var pending = CircularBuffer<Pending>()
     private var lastCorrelationID: Int32 = 0
     private var context: ChannelHandlerContext?
-    private var failure: KafkaClientError?
+    private(set) var failure: KafkaClientError?
     /// Whether the node has responded to any request after ApiVersions.
     private var isServed = false
     private var timer: (deadline: NIODeadline, task: Scheduled<Void>)?
@@ -55,6 +56,9 @@ public final class RequestPipe: ChannelInboundHandler {
 
     /// False once the connection has ended or failed.
     public var isOpen: Bool { failure == nil && context != nil }
+
+    /// Nil once the connection has ended.
+    var eventLoop: (any EventLoop)? { context?.eventLoop }
 
     /// The highest version of a request that both sides support.
     ///
@@ -104,6 +108,15 @@ public final class RequestPipe: ChannelInboundHandler {
         write(output, context, promise: nil)
         if flush { context.flush() }
         watch(deadline)
+    }
+
+    /// Sends an encoded request. The caller gets the response with its header, checks the correlation id, and enforces a timeout.
+    func sendFrame(_ frame: ByteBuffer, _ response: @escaping Answer) {
+        if let failure { return response(.failure(failure)) }
+        guard let context else { return response(.failure(.closed(by: "\(address)", reason: "the connection is closed"))) }
+        let api = frame.getInteger(at: frame.readerIndex + 4, as: Int16.self).flatMap(ApiKey.init(rawValue:)) ?? .apiVersions
+        pending.append(Pending(correlationID: 0, api: api, headerVersion: nil, deadline: .distantFuture, timeout: .zero, answer: response))
+        context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
     }
 
     /// Sends a request that has no response (Produce with acks = 0).
@@ -227,9 +240,10 @@ public final class RequestPipe: ChannelInboundHandler {
         guard let next = pending.popFirst() else {
             return fail(.badAnswer(from: "\(address)", to: .apiVersions, .trailingBytes(frame.readableBytes)))
         }
+        guard let headerVersion = next.headerVersion else { return next.answer(.success(frame)) }
         do throws(ProtocolError) {
             let (header, bodyBytes) = try WireReader.open(frame) { reader throws(ProtocolError) in
-                let header = try ResponseHeader(from: &reader, version: next.headerVersion)
+                let header = try ResponseHeader(from: &reader, version: headerVersion)
                 return (header, reader.bytesLeft)
             }
             // Responses arrive in request order.
@@ -262,7 +276,7 @@ public final class RequestPipe: ChannelInboundHandler {
         if let late = pending.first(where: { $0.deadline <= now }) {
             return fail(.timedOut(at: "\(address)", waitingFor: late.api, milliseconds: late.timeout.wholeMilliseconds))
         }
-        if let next = pending.lazy.map(\.deadline).min() { watch(next) }
+        if let next = pending.lazy.map(\.deadline).min(), next != .distantFuture { watch(next) }
     }
 
     private func fail(_ error: KafkaClientError) {

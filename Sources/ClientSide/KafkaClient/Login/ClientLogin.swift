@@ -9,6 +9,10 @@ public struct ClientLogin: Sendable {
     /// The password, or the token for OAUTHBEARER.
     public var password: String
     public var mechanism: LoginMechanism
+    /// Supplies the OAUTHBEARER token for each authentication, in place of `password`.
+    package var tokenSource: (@Sendable () async throws -> String)?
+    /// The SASL extensions of OAUTHBEARER (KIP-342), each as `KEY=VALUE`.
+    package var extensions: [String] = []
     private let salted = SaltedPassword()
 
     public init(user: String, password: String, mechanism: LoginMechanism = .scram(.sha512)) {
@@ -53,10 +57,12 @@ extension ClientLogin {
     private func prove(_ pipe: RequestPipe, _ done: @escaping (Result<Void, KafkaClientError>) -> Void) {
         switch mechanism {
         case .oauthBearer:
-            send(BearerServer.message(with: password), pipe) { result in
-                // An empty reply means success. Otherwise it describes the failure, and the error code follows once it is acknowledged.
-                guard case .success(let refusal) = result, !refusal.isEmpty else { return done(result.map { _ in }) }
-                send(BearerServer.acknowledgement, pipe) { done($0.flatMap { _ in .failure(strange(pipe)) }) }
+            guard let tokenSource, let loop = pipe.eventLoop else { return present(password, pipe, done) }
+            loop.makeFutureWithTask(tokenSource).assumeIsolated().whenComplete { result in
+                switch result {
+                case .success(let token): present(token, pipe, done)
+                case .failure(let error): done(.failure(refusal(.saslAuthenticationFailed, at: pipe, "\(error)")))
+                }
             }
         case .plain: send([0] + Array(user.utf8) + [0] + Array(password.utf8), pipe) { done($0.map { _ in }) }
         case .scram(let mechanism):
@@ -70,6 +76,15 @@ extension ClientLogin {
                     done(.failure(error))
                 }
             }
+        }
+    }
+
+    private func present(_ token: String, _ pipe: RequestPipe, _ done: @escaping (Result<Void, KafkaClientError>) -> Void) {
+        // Extensions follow the token, each after a separator (RFC 7628, section 3.1).
+        send(BearerServer.message(with: ([token] + extensions).joined(separator: "\u{1}")), pipe) { result in
+            // An empty reply means success. Otherwise it describes the failure, and the error code follows once it is acknowledged.
+            guard case .success(let refusal) = result, !refusal.isEmpty else { return done(result.map { _ in }) }
+            send(BearerServer.acknowledgement, pipe) { done($0.flatMap { _ in .failure(strange(pipe)) }) }
         }
     }
 

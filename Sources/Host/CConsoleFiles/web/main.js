@@ -17,6 +17,7 @@ const pages = {
   transactions: { section: "Transactions", load: () => import("./transactions.js") },
   schemas: { section: "Schemas", load: () => import("./schemas.js") },
   subject: { section: "Schemas", load: () => import("./subject.js") },
+  mirrors: { section: "Mirrors", load: () => import("./mirrors.js") },
   access: { section: "Access", load: () => import("./access.js") },
 };
 
@@ -29,7 +30,7 @@ let watching = new AbortController();
 let isPaused = false;
 
 function bar() {
-  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", "Schemas", "Access"] : [];
+  const sections = welcome?.isAdmitted ? ["Cluster", "Topics", "Groups", "Transactions", "Schemas", "Mirrors", "Access"] : [];
   const state = isPaused ? badge("warn", "Paused") : shown.problem ? badge("bad", "Not live") : badge("good", "Live");
   return [
     button("Skip to content", () => part("page").focus(), { class: "skip" }),

@@ -121,3 +121,13 @@ interface AccessPage {
   users?: User[]; rules?: RuleRow[]; quotas?: QuotaRow[]; paging?: Paging; refusal?: string; mayChange: boolean;
   operations?: Record<string, string[]>;
 }
+
+interface MirrorLag { lagRecords: number; lagMilliseconds: number }
+interface MirrorPartition extends MirrorLag { partition: number; endOffset: number; sourceEndOffset: number; promotionOffset: number; problem: string }
+interface MirrorTopic extends MirrorLag { name: string; state: string; partitionCount: number; partitions: MirrorPartition[] }
+interface MirrorLink {
+  name: string; state: string; bootstrap: string[]; sourceError: string; forwardsWrites: boolean; bytesPerSecond: number; topics: MirrorTopic[];
+  groups: { name: string; state: string; detail: string; sourceMembers: string[] }[];
+  findings: { severity: "blocker" | "warning" | "note"; text: string; remedy: string }[];
+}
+interface MirrorsPage { links: MirrorLink[] }

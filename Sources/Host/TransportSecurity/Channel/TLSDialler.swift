@@ -26,11 +26,11 @@ public struct TLSDialler: Sendable {
 
     /// - Parameters:
     ///   - identity: the client certificate and its key; nil: none.
-    ///   - texts: PEM texts by name. A name that is in it stands for that text, not for a file.
+    ///   - texts: PEM texts and stores by name. A name that is in it stands for those bytes, not for a file.
     ///   - policy: the TLS versions and cipher suites; nil: the library's.
     ///   - checksHostName: if false, the server's certificate must still be issued by a trusted CA.
     package init(
-        authorities: String?, password: String?, identity: TLSFiles?, texts: [String: String], policy: TLSPolicy?, checksHostName: Bool
+        authorities: String?, password: String?, identity: TLSFiles?, texts: [String: [UInt8]], policy: TLSPolicy?, checksHostName: Bool
     ) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
@@ -55,11 +55,20 @@ public struct TLSDialler: Sendable {
         self.configuration = configuration
     }
 
-    private static func show(_ files: TLSFiles, texts: [String: String] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)
+    private static func show(_ files: TLSFiles, texts: [String: [UInt8]] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)
     {
         let (chain, key) = try TLSMaterial.identity(files, texts: texts)
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = .privateKey(key)
+    }
+
+    /// A dialler that trusts the system's CAs too. It always checks host names, because those CAs issue certificates to anybody.
+    package func addingSystemAuthorities() throws -> TLSDialler {
+        var configuration = configuration
+        if case .certificates(let own)? = configuration.trustRoots { configuration.additionalTrustRoots = [.certificates(own)] }
+        configuration.trustRoots = .default
+        configuration.certificateVerification = .fullVerification
+        return try TLSDialler(configuration)
     }
 
     /// Accepts any server certificate. Use it only to check that a server is reachable, and never to send sensitive data.

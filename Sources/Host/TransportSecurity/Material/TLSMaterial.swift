@@ -53,9 +53,9 @@ struct TLSMaterial: Sendable {
     // MARK: Reading
 
     /// The node's own certificate with its issuers, and its key. A PKCS#12 store holds both.
-    /// - Parameter texts: PEM texts by name. A name that is in it stands for that text, not for a file.
+    /// - Parameter texts: PEM texts and stores by name. A name that is in it stands for those bytes, not for a file.
     static func identity(
-        _ files: TLSFiles, texts: [String: String] = [:]
+        _ files: TLSFiles, texts: [String: [UInt8]] = [:]
     ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let (path, bytes) = (files.certificate, try read(files.certificate, texts))
         guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files, texts)) }
@@ -70,7 +70,7 @@ struct TLSMaterial: Sendable {
     }
 
     /// The trusted CAs in a PEM file or PKCS#12 store.
-    static func authorities(_ path: String, password: String?, texts: [String: String] = [:]) throws(TLSProblem) -> [NIOSSLCertificate] {
+    static func authorities(_ path: String, password: String?, texts: [String: [UInt8]] = [:]) throws(TLSProblem) -> [NIOSSLCertificate] {
         let bytes = try read(path, texts)
         guard PKCS12Store.isOne(bytes) else { return try certificates(inPEM: bytes, path) }
         let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, isOfTrustStore: true))
@@ -109,7 +109,7 @@ struct TLSMaterial: Sendable {
         return details
     }
 
-    private static func key(_ files: TLSFiles, _ texts: [String: String]) throws(TLSProblem) -> NIOSSLPrivateKey {
+    private static func key(_ files: TLSFiles, _ texts: [String: [UInt8]]) throws(TLSProblem) -> NIOSSLPrivateKey {
         let bytes = try read(files.key, texts)
         do {
             // Always pass a callback. Without one, the library prompts for a password on the terminal.
@@ -139,8 +139,8 @@ struct TLSMaterial: Sendable {
     /// More than any certificate file has.
     private static let bytesMax = 16 << 20
 
-    private static func read(_ path: String, _ texts: [String: String]) throws(TLSProblem) -> [UInt8] {
-        if let text = texts[path] { return Array(text.utf8) }
+    private static func read(_ path: String, _ texts: [String: [UInt8]]) throws(TLSProblem) -> [UInt8] {
+        if let bytes = texts[path] { return bytes }
         guard let file = fopen(path, "re") else { throw TLSProblem("\(path) cannot be read: \(String(cString: strerror(errno)))") }
         defer { fclose(file) }
         var bytes: [UInt8] = []

@@ -35,6 +35,8 @@ package struct ClientProperties: Equatable, Sendable {
     package var usesTLS = false
     package var usesSASL = false
     private var values: [Key: String] = [:]
+    /// The contents of TLS files that were read on another machine.
+    var fileContents: [Key: [UInt8]] = [:]
 
     package init() {}
 
@@ -58,18 +60,18 @@ package struct ClientProperties: Equatable, Sendable {
     /// Nil for plaintext. Reads the TLS files.
     package func dialler() throws -> TLSDialler? {
         guard usesTLS else { return nil }
-        var texts: [String: String] = [:]
+        var texts: [String: [UInt8]] = [:]
         // A PEM text goes by the name of its setting, which is what error messages then show.
         func name(ofText key: Key) -> String? {
-            guard let text = self[key] else { return nil }
+            guard let text = fileContents[key] ?? self[key].map({ Array($0.utf8) }) else { return nil }
             let name = "\(key.rawValue) of \(path ?? "the client")"
             texts[name] = text
             return name
         }
-        let authorities = self[.trustStore] ?? name(ofText: .trustedCertificates)
-        let key = self[.keyFile] ?? name(ofText: .keyText)
+        let authorities = self[.trustStore] ?? name(ofText: .trustStore) ?? name(ofText: .trustedCertificates)
+        let key = self[.keyFile] ?? name(ofText: .keyFile) ?? name(ofText: .keyText)
         var identity: TLSFiles?
-        if let certificate = self[.keyStore] ?? name(ofText: .certificateChain) {
+        if let certificate = self[.keyStore] ?? name(ofText: .keyStore) ?? name(ofText: .certificateChain) {
             identity = TLSFiles(certificate: certificate, key: key ?? certificate, keyPassword: self[.keyPassword])
             identity?.storePassword = self[.keyStorePassword]
         }

@@ -158,6 +158,23 @@ package struct ClientPropertiesFile {
         properties[.password] = options[1] ?? properties[.password]
     }
 
+    /// The settings with which the Java client, Strimzi's login module or librdkafka would request OAUTHBEARER tokens.
+    func oauthSettings() throws(ConfigurationError) -> [SourceSettings.OAuthKey: String] {
+        var all = NameTable<String>()
+        if let line = try value(Self.jaasKey), !line.isEmpty {
+            do throws(JaasText.Problem) { all = try JaasText.options(line) } catch { throw problem("\(Self.jaasKey) \(error)") }
+        }
+        var settings: [SourceSettings.OAuthKey: String] = [:]
+        let prefix = "extension_"
+        let extensions = all.inOrder.filter { $0.name.hasPrefix(prefix) }.map { "\($0.name.dropFirst(prefix.count))=\($0.value)" }
+        if !extensions.isEmpty { settings[.extensions] = extensions.joined(separator: ",") }
+        for key in SourceSettings.OAuthKey.allCases {
+            for name in [key.rawValue] + key.otherNames where settings[key] == nil { settings[key] = try value(name) ?? all[name] }
+        }
+        if settings[.endpoint]?.hasPrefix("file:") == true { settings[.endpoint] = nil }
+        return settings
+    }
+
     /// The file that has these settings.
     package static func text(of properties: ClientProperties) -> String {
         var lines = [(protocolKey, properties.securityProtocol)]

@@ -37,6 +37,10 @@ enum CommandWords {
                 throw unknown(word, below: command, at: path, root: root)
             }
         }
+        // Before the subcommand, as in a shell alias, the file is this cluster's and not the source's.
+        if command == CreateMirror.self || command == UpdateMirror.self {
+            moved = moved.map { $0.replacing("--\(CommandConfigFlag.name)", with: "--\(LocalConfigFlag.name)") }
+        }
         return words + moved + positional(rest, at: path.dropFirst())
     }
 

@@ -4,14 +4,24 @@ import ClusterTools
 import KafkaClient
 import NodeConfig
 
+/// The name of the option that takes a properties file for the cluster.
+protocol PropertiesFlag: Sendable { static var name: String { get } }
+
+enum CommandConfigFlag: PropertiesFlag { static let name = "command-config" }
+
+/// For the commands in which `--command-config` describes the source of a mirror.
+enum LocalConfigFlag: PropertiesFlag { static let name = "local-config" }
+
+typealias ClusterOptions = ConnectionOptions<CommandConfigFlag>
+
 /// The connection options of every command that talks to a cluster. ``ClusterChoice`` combines them with the variables and the profile.
-struct ClusterOptions: ParsableArguments {
+struct ConnectionOptions<File: PropertiesFlag>: ParsableArguments {
     /// The names of the options. Each takes a value.
-    static let names: Set<String> = [
-        "-b", "--bootstrap", "--bootstrap-server", "--brokers", "--profile", "--command-config", "--tls-ca", "--tls-certificate",
+    static var names: Set<String> { [
+        "-b", "--bootstrap", "--bootstrap-server", "--brokers", "--profile", "--\(File.name)", "--tls-ca", "--tls-certificate",
         "--tls-key", "--user",
         "--password-file", "--mechanism", "--timeout",
-    ]
+    ] }
 
     @Option(
         name: [.short, .long, .customLong("bootstrap-server"), .customLong("brokers")],
@@ -25,6 +35,7 @@ struct ClusterOptions: ParsableArguments {
     var profile: String?
 
     @Option(
+        name: .customLong(File.name),
         help: ArgumentHelp("Connect with the settings in a Kafka client's properties file. Other flags override them.", valueName: "file"),
         completion: .file())
     var commandConfig: String?
@@ -63,7 +74,7 @@ struct ClusterOptions: ParsableArguments {
         guard timeout > 0, timeout <= 86_400 else {
             throw ValidationError("--timeout \(timeout): expected more than 0 and at most 86400 seconds")
         }
-        guard profile == nil || commandConfig == nil else { throw ValidationError("give either --profile or --command-config, not both") }
+        guard profile == nil || commandConfig == nil else { throw ValidationError("give either --profile or --\(File.name), not both") }
         if let bootstrap { _ = try Bootstrap(bootstrap, from: "--bootstrap") }
     }
 

@@ -1,0 +1,144 @@
+import ArgumentParser
+import Authentication
+import ClusterMetadata
+import ClusterTools
+import Environment
+import KafkaClient
+import NodeConfig
+import PeerCalls
+
+struct CreateMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "create", abstract: "Create a link, and start to copy.",
+        discussion: """
+            Records keep their offsets. New topics that match are mirrored too. Until promotion, writes are forwarded to the source.
+
+            With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the groups and the \
+            cluster. Forwarding needs Write on the topics, `revert` needs Read on the groups, and --quotas needs DescribeConfigs on the cluster.
+
+            EXAMPLES
+              martlet mirror create old --from kafka.example.com:9092 --command-config old.properties --topics 'orders.*'
+              martlet mirror create east --from SSL://east.example.com:9093 --topics '.*' --read-only --acls --rate 50MiB
+            """)
+
+    @Argument(help: "A name for the link.") var link: String
+    @OptionGroup var options: MirrorLinkOptions
+    @Flag(help: "Only check the source, and list the topics that would be mirrored.") var dryRun = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ConnectionOptions<LocalConfigFlag>
+
+    func validate() throws {
+        guard !options.topics.isEmpty else { throw ValidationError("choose the topics with --topics; '.*' matches all") }
+    }
+
+    func run() async throws {
+        let given = try options.changes(local: cluster.addresses())
+        guard let bootstrap = given.bootstrap else { throw ValidationError("give the source's address with --from") }
+        var settings = LinkSettings()
+        settings.bootstrap = bootstrap
+        settings.security = given.security ?? settings.security
+        settings.topics = given.topics ?? settings.topics
+        settings.excludedTopics = given.excludedTopics ?? settings.excludedTopics
+        settings.groups = given.groups ?? settings.groups
+        settings.excludedGroups = given.excludedGroups ?? settings.excludedGroups
+        settings.copiesAcls = given.copiesAcls ?? settings.copiesAcls
+        settings.copiesQuotas = given.copiesQuotas ?? settings.copiesQuotas
+        settings.forwardsWrites = given.forwardsWrites ?? settings.forwardsWrites
+        settings.bytesPerSecond = given.bytesPerSecond ?? settings.bytesPerSecond
+        try await output.run(.create(link: link, settings: settings, isDryRun: dryRun), on: cluster, isDryRun: dryRun, next: "omit --dry-run")
+    }
+}
+
+struct UpdateMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "update", abstract: "Change a link's credentials, addresses, topics or rate limit.",
+        discussion: """
+            Each option replaces the link's value, and '' empties a list. --from discards the stored credentials, so give \
+            --command-config with it.
+
+            EXAMPLES
+              martlet mirror update old --command-config rotated.properties
+              martlet mirror update old --topics 'orders.*' --topics payments --rate 0
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @OptionGroup var options: MirrorLinkOptions
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ConnectionOptions<LocalConfigFlag>
+
+    func validate() throws {
+        guard !options.isEmpty else { throw ValidationError("give at least one setting to change") }
+    }
+
+    func run() async throws { try await output.run(.update(link: link, changes: options.changes(local: cluster.addresses())), on: cluster) }
+}
+
+/// The settings of a link, as `create` and `update` take them.
+struct MirrorLinkOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The source's bootstrap servers. Default: bootstrap.servers of --command-config.", valueName: "host:port"))
+    var from: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The source's TLS and SASL settings, in a Java or librdkafka properties file. The link stores them, with the files that they name.",
+            valueName: "file"), completion: .file())
+    var commandConfig: String?
+
+    @Option(help: ArgumentHelp("Mirror the topics whose whole name matches; may be repeated.", valueName: "regex")) var topics: [String] = []
+    @Option(help: ArgumentHelp("Leave out these topics; may be repeated.", valueName: "regex")) var excludeTopics: [String] = []
+    @Option(help: ArgumentHelp("Copy the offsets of these groups; may be repeated. Default: all.", valueName: "regex")) var groups: [String] = []
+    @Option(help: ArgumentHelp("Leave out these groups; may be repeated.", valueName: "regex")) var excludeGroups: [String] = []
+    @Flag(inversion: .prefixedNo, help: "Copy the source's ACLs.") var acls: Bool?
+    @Flag(inversion: .prefixedNo, help: "Copy the source's client quotas.") var quotas: Bool?
+    @Flag(inversion: .prefixedNo, help: "Reject writes until promotion, instead of forwarding them.") var readOnly: Bool?
+    @Option(help: ArgumentHelp("Copy at most this much a second, such as 50MiB; 0 for no limit.", valueName: "bytes")) var rate: String?
+
+    var isEmpty: Bool {
+        (topics + excludeTopics + groups + excludeGroups).isEmpty && (from ?? commandConfig ?? rate) == nil && (acls ?? quotas ?? readOnly) == nil
+    }
+
+    /// - Parameter local: the addresses of the cluster that copies.
+    func changes(local: [BrokerAddress]) throws -> LinkUpdate {
+        func list(_ patterns: [String]) -> [String]? { patterns.isEmpty ? nil : patterns.filter { !$0.isEmpty } }
+        var changes = LinkUpdate()
+        (changes.topics, changes.excludedTopics) = (list(topics), list(excludeTopics))
+        (changes.groups, changes.excludedGroups) = (list(groups), list(excludeGroups))
+        (changes.copiesAcls, changes.copiesQuotas, changes.forwardsWrites) = (acls, quotas, readOnly.map { !$0 })
+        if let rate {
+            guard let bytes = rate == "0" ? 0 : ByteSize(rate)?.bytes else {
+                throw ValidationError("--rate \(rate): expected bytes a second, such as 50MiB, or 0 for no limit")
+            }
+            changes.bytesPerSecond = Int64(bytes)
+        }
+        guard from != nil || commandConfig != nil else { return changes }
+        let source = try LinkAccess(address: from, flag: "--from", path: commandConfig)
+        // In other commands the flag describes this cluster, whose password must not go to the source by that habit.
+        if let commandConfig, source.addressesInFile.contains(where: local.contains) {
+            throw ValidationError(
+                "\(commandConfig) is for the cluster that copies, but here --command-config describes the source: use --local-config")
+        }
+        (changes.bootstrap, changes.security) = (source.addresses, source.security)
+        return changes
+    }
+}
+
+/// How the nodes of one cluster reach another, from an address flag and a properties file.
+struct LinkAccess {
+    /// Nil if neither names any.
+    let addresses: [SourceAddress]?
+    let addressesInFile: [BrokerAddress]
+    let security: SourceSecurity
+
+    init(address: String?, flag: String, path: String?) throws {
+        let given = try address.map { try Bootstrap($0, from: flag) }
+        let file = try path.map { try ClientPropertiesFile(path: $0) }
+        let inFile = try file?.properties()[.bootstrap].map { try Bootstrap($0, from: "bootstrap.servers") }
+        let settings = try SourceSettings(file, usesTLS: (given ?? inFile)?.speaksTLS ?? false)
+        _ = try ClientOptions(source: settings)
+        if settings.mechanism == .oauthBearer, settings.oauth[.endpoint] == nil {
+            Console.note("the link stops when this token expires: with a token endpoint and client credentials, it renews tokens itself")
+        }
+        addresses = (given ?? inFile)?.addresses.map { SourceAddress(host: $0.host, port: $0.port) }
+        (addressesInFile, security) = (inFile?.addresses ?? [], settings.security)
+    }
+}

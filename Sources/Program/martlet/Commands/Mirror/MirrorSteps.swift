@@ -1,0 +1,156 @@
+import ArgumentParser
+import Environment
+import PeerCalls
+
+// The steps of a cut-over, a failover and the way back.
+
+private var topicsHelp: ArgumentHelp { ArgumentHelp("Only the topics that match; may be repeated. Default: all of the link.", valueName: "regex") }
+private var executeHelp: ArgumentHelp { "Make the change. Without it, the command is a dry run." }
+
+struct PromoteMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "promote", abstract: "Make mirrored topics independent of the source.",
+        discussion: """
+            The cluster holds writes, copies the source's last records, and then accepts writes itself. Clients keep running. The dry run \
+            lists what would go wrong, and exits with status 1 if that blocks the promotion.
+
+            EXAMPLES
+              martlet mirror promote old
+              martlet mirror promote old --topics 'orders.*' --execute
+              martlet mirror promote east --force --execute      # the source is lost
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Option(help: topicsHelp) var topics: [String] = []
+    @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
+    @Flag(help: "Promote although groups or transactional producers remain on the source.") var ignoreClients = false
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        var options = PromotionOptions()
+        (options.isDryRun, options.isForced, options.ignoresClients) = (!execute, force, ignoreClients)
+        try await output.run(.promote(link: link, topics: topics, options: options), on: cluster, isDryRun: !execute)
+    }
+}
+
+struct RevertMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "revert", abstract: "Go back to the source.",
+        discussion: """
+            Copies the offsets of the groups that have moved back to the source. The new records of promoted topics are written back too, \
+            at the same offsets, until the first transaction or compaction gap.
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Flag(help: "Stop going back, and let groups move here again.") var cancel = false
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        try await output.run(.revert(link: link, cancels: cancel, isDryRun: !execute), on: cluster, isDryRun: !execute)
+    }
+}
+
+struct ReverseMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reverse", abstract: "Promote topics, and make the source, a Martlet cluster, their mirror.",
+        discussion: """
+            After a forced promotion this is the failback: the source saves its records past the promotion offset to a file, and \
+            discards them. The link's user needs Alter on the source cluster.
+
+            EXAMPLES
+              martlet mirror reverse east --address west.example.com:9092 --address-config west.properties --execute
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Option(help: topicsHelp) var topics: [String] = []
+    @Option(help: ArgumentHelp("Where the source reaches this cluster, unless it has a link here already.", valueName: "host:port")) var address: String?
+    @Option(help: ArgumentHelp("A properties file with the TLS and SASL settings for --address.", valueName: "file"), completion: .file()) var addressConfig: String?
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        let access = try LinkAccess(address: address, flag: "--address", path: addressConfig)
+        guard addressConfig == nil || access.addresses != nil else { throw ValidationError("--address-config needs --address") }
+        let security = access.addresses == nil ? SourceSecurity() : access.security
+        try await output.run(.reverse(link: link, topics: topics, bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster, isDryRun: !execute)
+    }
+}
+
+struct MoveMirrorGroup: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "move-group", abstract: "Let groups start here without waiting for the source.",
+        discussion: """
+            A group moves by itself when its last member has left the source. Use this command if that cannot be confirmed. The group \
+            starts at the offsets that were copied so far, so it may repeat records.
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Argument(help: "The groups.") var groups: [String]
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        try await output.run(.moveGroups(link: link, groups: groups), on: cluster)
+    }
+}
+
+struct RecopyMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recopy", abstract: "Discard stopped partitions, and copy them again.",
+        discussion: """
+            A partition stops if the source was truncated or recreated, or if records expired there unread. This command also mirrors a \
+            topic again that was deleted here.
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Option(help: topicsHelp) var topics: [String] = []
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        try await output.run(.recopy(link: link, topics: topics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+    }
+}
+
+struct FenceMirrorSource: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "fence", abstract: "Deny writes to promoted topics on the source.",
+        discussion: """
+            Creates ACLs on the source, so that a forgotten producer fails instead of writing records that nobody reads. The source needs \
+            an authorizer, and the link's user needs Alter on that cluster.
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Option(help: topicsHelp) var topics: [String] = []
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        try await output.run(.fenceSource(link: link, topics: topics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+    }
+}
+
+struct DeleteMirror: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "delete", abstract: "Delete a link and its credentials.",
+        discussion: """
+            Promoted topics stay. Nothing is deleted on the source.
+            """)
+
+    @Argument(help: "The link.") var link: String
+    @Flag(help: "Also delete the topics that are not promoted, in this cluster.") var deleteTopics = false
+    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var output: MirrorOutput
+    @OptionGroup var cluster: ClusterOptions
+
+    func run() async throws {
+        try await output.run(.delete(link: link, deletesTopics: deleteTopics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+    }
+}
