@@ -1,5 +1,6 @@
 """A provider of tokens, as companies have one: it signs who somebody is, and publishes its keys."""
 
+import base64
 import http.server
 import json
 import ssl
@@ -15,6 +16,9 @@ ISSUER, AUDIENCE = "https://login.example.com", "kafka"
 class Provider:
     """Serves its keys on a port of its own, like Keycloak or Entra."""
 
+    GRANT_SECONDS = 6
+    """How long a token from `token_endpoint` lasts."""
+
     def __init__(self, certificate: tuple[str, str] | None = None):
         """`certificate`: a PEM file and that of its key; without, it speaks plaintext."""
         self.key = self.new_key("first")
@@ -23,6 +27,9 @@ class Provider:
         self.reports_healthy = True
         self.bearer: str | None = None
         """The token that requests must carry, as for the keys of Kubernetes."""
+        self.clients: dict[str, str] = {}
+        """The ids and secrets that get tokens."""
+        self.granted = 0
         provider = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -30,8 +37,20 @@ class Provider:
                 provider.asked += 1
                 known = provider.reports_healthy and self.path == "/keys"
                 is_allowed = self.headers["Authorization"] == (provider.bearer and f"Bearer {provider.bearer}")
-                body = provider.public.encode()
-                self.send_response((200 if known else 503) if is_allowed else 401)
+                self.respond((200 if known else 503) if is_allowed else 401, provider.public.encode())
+
+            def do_POST(self) -> None:
+                form = self.rfile.read(int(self.headers["Content-Length"]))
+                client, _, secret = base64.b64decode(self.headers["Authorization"].removeprefix("Basic ")).decode().partition(":")
+                if b"grant_type=client_credentials" not in form or provider.clients.get(client) != secret:
+                    self.respond(401, b"{}")
+                    return
+                provider.granted += 1
+                grant = {"access_token": provider.token(client, provider.GRANT_SECONDS), "expires_in": provider.GRANT_SECONDS}
+                self.respond(200, json.dumps(grant).encode())
+
+            def respond(self, status: int, body: bytes) -> None:
+                self.send_response(status)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -45,6 +64,7 @@ class Provider:
             context.load_cert_chain(*certificate)
             self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         self.address = f"{'https' if certificate else 'http'}://localhost:{self.server.server_port}/keys"
+        self.token_endpoint = self.address.replace("/keys", "/token")
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     @staticmethod
