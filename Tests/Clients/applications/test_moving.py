@@ -1,4 +1,4 @@
-"""The way from one cluster to another, and back, as docs/kafka/migration.md has it."""
+"""The way from one cluster to another, and back, as docs/kafka/copying.md has it."""
 
 import importlib
 import json
@@ -329,7 +329,7 @@ def test_the_documented_pipeline_carries_inherited_retention_over(new_node: Call
     old, new = new_node({"log.retention.hours": 2160}), new_node({"log.retention.bytes": 1000})
     martlet(old, "cluster", "configure", "message.max.bytes=5000000")
     martlet(old, "topics", "create", "ledger", "--config", "cleanup.policy=compact,delete")
-    pipeline = (ROOT / "docs/kafka/migration.md").read_text().partition("## Create the topics")[2].split("```")[1].removeprefix("sh")
+    pipeline = (ROOT / "docs/kafka/copying.md").read_text().partition("## Create the topics")[2].split("```")[1].removeprefix("sh")
     variables = {"OLD": old.address, "NEW": new.address, "PATH": f"{os.path.dirname(os.path.abspath(binary()))}:{os.environ['PATH']}"}
     subprocess.run(["bash", "-o", "pipefail", "-c", pipeline], env={**os.environ, **variables}, check=True, timeout=DEADLINE)
     expected = {"cleanup.policy": "compact,delete", "max.message.bytes": "5000000", "retention.bytes": "-1", "retention.ms": "7776000000"}

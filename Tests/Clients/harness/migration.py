@@ -98,15 +98,15 @@ class Migration:
             self.redeploy(self.groups, self.target)
         self.crash(self.target)
 
-    def promote(self, *options: str) -> None:
+    def promote(self) -> None:
         with self.step("promote"), concurrent.futures.ThreadPoolExecutor() as pool:
             if self.crashes:
                 # The attempt may be given up, but it may not lose or repeat a record.
-                attempt = pool.submit(self.link.run, "promote", "--execute", *options, status=None)
+                attempt = pool.submit(self.link.run, "promote", "--execute", status=None)
                 time.sleep(0.1)
                 self.target.crash()
                 attempt.result()
-            self.link.promote(*options)
+            self.link.promote()
         assert set(self.link.states().values()) == {"promoted"}
         self.crash(self.target)
 

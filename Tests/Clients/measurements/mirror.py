@@ -105,8 +105,7 @@ def migrate(link: Link, crashes: bool) -> None:
     special = fill_special_topics(link.source, link.name)
     with contextlib.closing(Migration(link, crashes)) as migration:
         migration.move_in()
-        # The transactional producer has stopped, but the source still remembers it.
-        migration.promote("--ignore-clients")
+        migration.promote()
         records = migration.check(link.target)
     for topic in special.values():
         assert link.target.records(topic) == link.source.records(topic), topic

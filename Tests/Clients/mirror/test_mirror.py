@@ -47,7 +47,7 @@ def test_records_keep_their_offsets_and_bytes(link: Link) -> None:
     with contextlib.closing(Worker("librdkafka", target.address, "workers", topics["trimmed"])) as worker:
         until("a share group reads the mirror", lambda: len(set(worker.values)) == 63)
 
-    link.promote("--ignore-clients")
+    link.promote()
     target.crash(topics["trimmed"])
     assert target.write(topics["trimmed"], 1) == [100] and target.write(topics["transactional"], 1) == [33]
 
@@ -149,11 +149,11 @@ def test_a_recreated_topic_stops_only_its_own_mirror(link: Link) -> None:
     until("it is created again", lambda: source.run("topics", "create", broken, "--partitions", "1", status=None).returncode == 0)
     source.write(broken, 30)
     link.wait("the mirror stops", lambda: link.states() == {broken: "stopped", sound: "copying"})
-    assert "martlet mirror recopy" in link.run("status", status=1) and target.records(broken) == kept
+    assert "created again" in link.run("status", status=1) and target.records(broken) == kept
     until("the health verdict shows it", lambda: broken in target.run("cluster", "status", status=None).stdout)
     source.write(sound, 5)
     link.wait_until_copied(sound)
-    link.run("recopy", "--execute")
+    target.run("topics", "delete", broken)
     link.wait_until_copied(broken)
 
 

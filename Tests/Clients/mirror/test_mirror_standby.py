@@ -51,8 +51,8 @@ def test_a_forced_promotion_aborts_open_transactions_and_the_failback_saves_what
     link.create("--read-only")
     link.wait_until_copied(topic)
     link.wait("the offset is copied", lambda: west.committed(link.name, topic)[0] == 6)
-    with pytest.raises(AssertionError, match="POLICY_VIOLATION"):
-        west.write(topic, 1)
+    with pytest.raises(AssertionError, match="NOT_ENOUGH_REPLICAS"):
+        west.write(topic, 1, producer=west.producer({"enable.idempotence": False, "retries": 0}))
 
     west.cluster.end()
     writer.produce(topic, b"never copied")
@@ -83,5 +83,5 @@ def test_a_forced_promotion_aborts_open_transactions_and_the_failback_saves_what
     until("the source is back", lambda: not link.status()["sourceError"])
     link.run("reverse", "--address", west.address, "--execute")
     Link(west, east, link.name).wait_until_copied(topic)
-    saved = [path for node in east.nodes for path in node.directory.glob("data/diverged/*")]
+    saved = [path for node in east.nodes for path in node.directory.glob("data/diverged/*/*")]
     assert any(b"never copied" in path.read_bytes() for path in saved), saved

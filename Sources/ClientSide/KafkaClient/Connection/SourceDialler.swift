@@ -44,7 +44,10 @@ private final class SourcePipe: SourceConnection {
     private let isClosed = Atomic(false)
     private let responses = Atomic(0)
 
-    init(to address: BrokerAddress, closed: @escaping @Sendable (SourceFailure) -> Void, options: @escaping @Sendable () throws -> ClientOptions) {
+    init(
+        to address: BrokerAddress, closed: @escaping @Sendable (SourceFailure) -> Void,
+        options: @escaping @Sendable () throws -> ClientOptions
+    ) {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let options = loop.submit(options)
         connected = options.flatMap { PipeConnector.connect(to: address, on: loop, options: $0) }
@@ -93,7 +96,8 @@ private final class SourcePipe: SourceConnection {
         case .cannotConnect(_, .silent), .timedOut: SourceFailure(.timedOut, "\(error)")
         case .cannotConnect, .closed: SourceFailure(.unreachable, "\(error)")
         case .badAnswer(let address, let api, .invalidLength(let length)) where api != .apiVersions:
-            SourceFailure(.invalidResponse, "\(address) announced a \(api) response of \(length) bytes, which is more than a mirror accepts")
+            SourceFailure(
+                .invalidResponse, "\(address) announced a \(api) response of \(length) bytes, which is more than a mirror accepts")
         case .badAnswer: SourceFailure(.invalidResponse, "\(error)")
         case .unsupported, .unwritable, .invalid: SourceFailure(.unsupported, "\(error)")
         }

@@ -110,11 +110,13 @@ package struct SourceSettings: Sendable {
             throw problem("the SASL mechanism \(properties[.mechanism] ?? "") is not supported: set sasl.mechanism to one of \(known)")
         case .oauthBearer?:
             guard oauth[.endpoint] == nil ? properties[.password] != nil : oauth[.clientID] != nil && oauth[.secret] != nil else {
-                throw problem("OAUTHBEARER needs \(OAuthKey.endpoint.rawValue): a provider's URL with a client id and secret, or file:TOKEN")
+                throw problem(
+                    "OAUTHBEARER needs \(OAuthKey.endpoint.rawValue): a provider's URL with a client id and secret, or file:TOKEN")
             }
         case .plain?, .scram?:
             guard properties[.user] != nil, properties[.password] != nil else {
-                throw problem("it asks for SASL, but lacks the user or the password: set sasl.jaas.config, or sasl.username and sasl.password")
+                throw problem(
+                    "it asks for SASL, but lacks the user or the password: set sasl.jaas.config, or sasl.username and sasl.password")
             }
         }
     }

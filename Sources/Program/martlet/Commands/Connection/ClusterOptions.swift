@@ -17,11 +17,13 @@ typealias ClusterOptions = ConnectionOptions<CommandConfigFlag>
 /// The connection options of every command that talks to a cluster. ``ClusterChoice`` combines them with the variables and the profile.
 struct ConnectionOptions<File: PropertiesFlag>: ParsableArguments {
     /// The names of the options. Each takes a value.
-    static var names: Set<String> { [
-        "-b", "--bootstrap", "--bootstrap-server", "--brokers", "--profile", "--\(File.name)", "--tls-ca", "--tls-certificate",
-        "--tls-key", "--user",
-        "--password-file", "--mechanism", "--timeout",
-    ] }
+    static var names: Set<String> {
+        [
+            "-b", "--bootstrap", "--bootstrap-server", "--brokers", "--profile", "--\(File.name)", "--tls-ca", "--tls-certificate",
+            "--tls-key", "--user",
+            "--password-file", "--mechanism", "--timeout",
+        ]
+    }
 
     @Option(
         name: [.short, .long, .customLong("bootstrap-server"), .customLong("brokers")],

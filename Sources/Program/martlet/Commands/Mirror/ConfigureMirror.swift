@@ -45,7 +45,8 @@ struct CreateMirror: AsyncParsableCommand {
         settings.copiesQuotas = given.copiesQuotas ?? settings.copiesQuotas
         settings.forwardsWrites = given.forwardsWrites ?? settings.forwardsWrites
         settings.bytesPerSecond = given.bytesPerSecond ?? settings.bytesPerSecond
-        try await output.run(.create(link: link, settings: settings, isDryRun: dryRun), on: cluster, isDryRun: dryRun, next: "omit --dry-run")
+        try await output.run(
+            .create(link: link, settings: settings, isDryRun: dryRun), on: cluster, isDryRun: dryRun, next: "omit --dry-run")
     }
 }
 
@@ -84,9 +85,11 @@ struct MirrorLinkOptions: ParsableArguments {
             valueName: "file"), completion: .file())
     var commandConfig: String?
 
-    @Option(help: ArgumentHelp("Mirror the topics whose whole name matches; may be repeated.", valueName: "regex")) var topics: [String] = []
+    @Option(help: ArgumentHelp("Mirror the topics whose whole name matches; may be repeated.", valueName: "regex")) var topics: [String] =
+        []
     @Option(help: ArgumentHelp("Leave out these topics; may be repeated.", valueName: "regex")) var excludeTopics: [String] = []
-    @Option(help: ArgumentHelp("Copy the offsets of these groups; may be repeated. Default: all.", valueName: "regex")) var groups: [String] = []
+    @Option(help: ArgumentHelp("Copy the offsets of these groups; may be repeated. Default: all.", valueName: "regex")) var groups:
+        [String] = []
     @Option(help: ArgumentHelp("Leave out these groups; may be repeated.", valueName: "regex")) var excludeGroups: [String] = []
     @Flag(inversion: .prefixedNo, help: "Copy the source's ACLs.") var acls: Bool?
     @Flag(inversion: .prefixedNo, help: "Copy the source's client quotas.") var quotas: Bool?
@@ -94,7 +97,8 @@ struct MirrorLinkOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Copy at most this much a second, such as 50MiB; 0 for no limit.", valueName: "bytes")) var rate: String?
 
     var isEmpty: Bool {
-        (topics + excludeTopics + groups + excludeGroups).isEmpty && (from ?? commandConfig ?? rate) == nil && (acls ?? quotas ?? readOnly) == nil
+        (topics + excludeTopics + groups + excludeGroups).isEmpty && (from ?? commandConfig ?? rate) == nil
+            && (acls ?? quotas ?? readOnly) == nil
     }
 
     /// - Parameter local: the addresses of the cluster that copies.

@@ -40,12 +40,14 @@ struct MirrorOutput: ParsableArguments {
     /// - Parameter next: how to carry out a dry run.
     /// - Throws: if the operation fails, or if a dry run finds that it would.
     func run(
-        _ operation: MirrorOperation, on cluster: ConnectionOptions<some PropertiesFlag>, isDryRun: Bool = false, next: String = "add --execute"
+        _ operation: MirrorOperation, on cluster: ConnectionOptions<some PropertiesFlag>, isDryRun: Bool = false,
+        next: String = "add --execute"
     ) async throws {
         let reply = try await cluster.withClient { try await MirrorAdminClient($0).perform(operation) }
         let error = reply.code.isNone ? nil : reply.code.name
         if isJSON {
-            try Console.json(Printed(error: error, isDryRun: isDryRun, message: reply.message, topics: reply.topics, findings: reply.findings))
+            try Console.json(
+                Printed(error: error, isDryRun: isDryRun, message: reply.message, topics: reply.topics, findings: reply.findings))
         } else {
             if error == nil { Console.line(reply.message) }
             for topic in reply.topics where error == nil { Console.line("  \(topic.plain())") }

@@ -4,7 +4,9 @@ import PeerCalls
 
 // The steps of a cut-over, a failover and the way back.
 
-private var topicsHelp: ArgumentHelp { ArgumentHelp("Only the topics that match; may be repeated. Default: all of the link.", valueName: "regex") }
+private var topicsHelp: ArgumentHelp {
+    ArgumentHelp("Only the topics that match; may be repeated. Default: all of the link.", valueName: "regex")
+}
 private var executeHelp: ArgumentHelp { "Make the change. Without it, the command is a dry run." }
 
 struct PromoteMirror: AsyncParsableCommand {
@@ -23,7 +25,7 @@ struct PromoteMirror: AsyncParsableCommand {
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
-    @Flag(help: "Promote although groups or transactional producers remain on the source.") var ignoreClients = false
+    @Flag(help: "Promote although groups remain on the source, where they get no new records.") var ignoreClients = false
     @Flag(help: executeHelp) var execute = false
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
@@ -67,8 +69,10 @@ struct ReverseMirror: AsyncParsableCommand {
 
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
-    @Option(help: ArgumentHelp("Where the source reaches this cluster, unless it has a link here already.", valueName: "host:port")) var address: String?
-    @Option(help: ArgumentHelp("A properties file with the TLS and SASL settings for --address.", valueName: "file"), completion: .file()) var addressConfig: String?
+    @Option(help: ArgumentHelp("Where the source reaches this cluster, unless it has a link here already.", valueName: "host:port"))
+    var address: String?
+    @Option(help: ArgumentHelp("A properties file with the TLS and SASL settings for --address.", valueName: "file"), completion: .file())
+    var addressConfig: String?
     @Flag(help: executeHelp) var execute = false
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
@@ -77,7 +81,9 @@ struct ReverseMirror: AsyncParsableCommand {
         let access = try LinkAccess(address: address, flag: "--address", path: addressConfig)
         guard addressConfig == nil || access.addresses != nil else { throw ValidationError("--address-config needs --address") }
         let security = access.addresses == nil ? SourceSecurity() : access.security
-        try await output.run(.reverse(link: link, topics: topics, bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(
+            .reverse(link: link, topics: topics, bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster,
+            isDryRun: !execute)
     }
 }
 
@@ -103,7 +109,7 @@ struct RecopyMirror: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recopy", abstract: "Discard stopped partitions, and copy them again.",
         discussion: """
-            A partition stops if the source was truncated or recreated, or if records expired there unread. This command also mirrors a \
+            A partition stops if the source was truncated, or if records expired there unread. This command also mirrors a \
             topic again that was deleted here.
             """)
 

@@ -63,7 +63,8 @@ struct ShowMirrorStatus: AsyncParsableCommand {
     }
 
     private func selection(_ patterns: [String], _ excluded: [String]) -> String {
-        (patterns.isEmpty ? "none" : patterns.joined(separator: " ")) + (excluded.isEmpty ? "" : " except \(excluded.joined(separator: " "))")
+        (patterns.isEmpty ? "none" : patterns.joined(separator: " "))
+            + (excluded.isEmpty ? "" : " except \(excluded.joined(separator: " "))")
     }
 
     private func number(_ value: Int64) -> String { value < 0 ? "" : "\(value)" }
