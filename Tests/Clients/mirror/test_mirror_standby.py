@@ -12,6 +12,8 @@ from harness.console import address, chromium, photograph
 from harness.migration import PARTITIONS, Migration
 from harness.mirror import Link, martlet_site
 from harness.node import NODES
+from harness.ports import free_port
+from harness.proxy import Proxy
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=70)
@@ -85,3 +87,26 @@ def test_a_forced_promotion_aborts_open_transactions_and_the_failback_saves_what
     Link(west, east, link.name).wait_until_copied(topic)
     saved = [path for node in east.nodes for path in node.directory.glob("data/diverged/*/*")]
     assert any(b"never copied" in path.read_bytes() for path in saved), saved
+
+
+def test_running_applications_follow_their_bootstrap_address_to_a_standby_that_lacks_records(link: Link) -> None:
+    east, west = link.source, link.target
+    with contextlib.closing(Migration(link, crashes=False)) as migration, Proxy(free_port(), east.cluster.port) as name:
+        # They have no reset policy, so they would rightly fail on the truncation.
+        migration.resumers.clear()
+        with migration.step("start"):
+            for application in migration.producers + migration.groups:
+                application.start(f"127.0.0.1:{name.port}")
+        link.create("--read-only")
+        link.wait("the copy runs", lambda: all(west.batches(migration.topic, partition) for partition in range(PARTITIONS)))
+        with migration.step("write what the standby will lack"):
+            west.cluster.end()
+        with migration.step("fail over"):
+            east.cluster.end()
+            west.cluster.start()
+            link.run("promote", "--force", "--execute")
+            name.to = west.cluster.port
+        stored = [record.value.decode() for record in west.records(migration.topic, PARTITIONS)]
+        assert len(set(stored)) == len(stored)
+        for group in migration.groups:
+            until(f"{group.name} skips no record", lambda group=group: {event.value for event in group.events()} >= set(stored))
