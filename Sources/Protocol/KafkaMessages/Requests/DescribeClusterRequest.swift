@@ -29,6 +29,8 @@ public struct DescribeClusterRequest: RequestMessage {
     public var registryTarget: String = ""
     /// All versions, tag 10102.
     public var registryBody: ByteBuffer = ByteBuffer()
+    /// All versions, tag 10200.
+    public var mirrorRequest: ByteBuffer = ByteBuffer()
 
     public init() {}
 
@@ -50,6 +52,8 @@ public struct DescribeClusterRequest: RequestMessage {
                 self.registryTarget = try reader.string(true)
             case 10102:
                 self.registryBody = try reader.bytes(true)
+            case 10200:
+                self.mirrorRequest = try reader.bytes(true)
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -72,6 +76,8 @@ public struct DescribeClusterRequest: RequestMessage {
         if hasRegistryTarget { tags += 1 }
         let hasRegistryBody = self.registryBody != ByteBuffer()
         if hasRegistryBody { tags += 1 }
+        let hasMirrorRequest = self.mirrorRequest != ByteBuffer()
+        if hasMirrorRequest { tags += 1 }
         writer.tagCount(tags)
         if hasIncludeNode {
             let mark = writer.beginTag(10000)
@@ -96,6 +102,11 @@ public struct DescribeClusterRequest: RequestMessage {
         if hasRegistryBody {
             let mark = writer.beginTag(10102)
             writer.bytes(self.registryBody, true)
+            writer.endTag(mark)
+        }
+        if hasMirrorRequest {
+            let mark = writer.beginTag(10200)
+            writer.bytes(self.mirrorRequest, true)
             writer.endTag(mark)
         }
     }

@@ -76,6 +76,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var registryStatus: Int16 = 0
     /// All versions, tag 10102.
     public var registryBody: ByteBuffer = ByteBuffer()
+    /// All versions, tag 10200.
+    public var mirrorResponse: ByteBuffer = ByteBuffer()
 
     public init() {}
 
@@ -177,6 +179,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.registryStatus = try reader.int16()
             case 10102:
                 self.registryBody = try reader.bytes(true)
+            case 10200:
+                self.mirrorResponse = try reader.bytes(true)
             default: reader.skipTag()
             }
             try reader.closeTag(tag)
@@ -243,6 +247,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasRegistryStatus { tags += 1 }
         let hasRegistryBody = self.registryBody != ByteBuffer()
         if hasRegistryBody { tags += 1 }
+        let hasMirrorResponse = self.mirrorResponse != ByteBuffer()
+        if hasMirrorResponse { tags += 1 }
         writer.tagCount(tags)
         if hasNodeId {
             let mark = writer.beginTag(10000)
@@ -373,6 +379,11 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasRegistryBody {
             let mark = writer.beginTag(10102)
             writer.bytes(self.registryBody, true)
+            writer.endTag(mark)
+        }
+        if hasMirrorResponse {
+            let mark = writer.beginTag(10200)
+            writer.bytes(self.mirrorResponse, true)
             writer.endTag(mark)
         }
     }
