@@ -144,7 +144,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", logging, bytes, deque,
+                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes, deque,
             ]),
         module(
             "Mirror",

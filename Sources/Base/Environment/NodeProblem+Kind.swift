@@ -136,6 +136,18 @@ extension NodeProblem {
         /// Degraded: Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker
         /// and filer. The problem names the last error.
         package static let publishingStalled = Kind("publishing_stalled")
+        /// Degraded: The controller cannot reach the source of a link. Remedy: Check the source, or change its address or credentials with
+        /// `martlet mirror update`. If it is lost, run `martlet mirror promote --force`.
+        package static let mirrorSourceDown = Kind("mirror_source_down")
+        /// Degraded: A link does not copy a topic, a partition, offsets, ACLs or quotas, or a reversal is stuck. Remedy: `martlet mirror
+        /// status` names the cause and the next command.
+        package static let mirrorStalled = Kind("mirror_stalled")
+        /// Degraded: A group has long been waiting to move from a link's source, or runs in both clusters. Remedy: Stop its members on the
+        /// source. If the source is down, run `martlet mirror move-group`.
+        package static let mirrorGroupStuck = Kind("mirror_group_stuck")
+        /// Degraded: A producer has written to a topic on the source after its promotion. Those records are not copied. Remedy: Move the
+        /// producer, and copy its records with `scripts/copy-records`. Deleting the link ends the problem.
+        package static let mirrorSourceWritten = Kind("mirror_source_written")
 
         /// Whether the node's disk is full, slow, stalled or damaged. The cluster cannot rely on such a node while another is stopped.
         package var isDiskProblem: Bool {
@@ -155,7 +167,8 @@ extension NodeProblem {
             notCompacted, notArchived, servesNoClient, aclsNotEnforced, listenerMissing, securityDiffers, anonymousSuperUser,
             rebalanceStuck, listenerWaiting, slowDisk, outOfFiles, writesStalled, replicaStalled, transactionStalled, damagedData,
             lostHistory, secondCluster, archiveIncomplete, recoveryPointStalled, erasureOverdue, archiveNotOwned, archiveMisplaced,
-            archiveAhead, restoreIncomplete, publishingStalled, deadLettersStalled,
+            archiveAhead, restoreIncomplete, publishingStalled, deadLettersStalled, mirrorSourceDown, mirrorStalled, mirrorGroupStuck,
+            mirrorSourceWritten,
         ]
     }
 }

@@ -29,6 +29,13 @@ package enum MirrorOperation: Sendable {
     case yield(link: String, cluster: String, settings: LinkSettings, topics: [TopicHandover], isDryRun: Bool)
     /// Between clusters: the source, which has this id, asks about the mirrors of its topics, or decides on them.
     case handOver(cluster: String, topics: [TopicHandover], step: HandoverStep)
+
+    package var isReadOnly: Bool {
+        switch self {
+        case .status, .handOver(_, _, .describe): true
+        default: false
+        }
+    }
 }
 
 /// What a source that yields topics wants of their mirrors.
@@ -43,13 +50,16 @@ package enum HandoverStep: Sendable {
 /// A mirrored topic, as two Martlet clusters describe it to each other.
 package struct TopicHandover: Equatable, Sendable {
     package var name = ""
-    /// The id of the mirror.
+    /// The topic's id in the cluster that sends this.
     package var id = KafkaUUID.zero
+    /// Its id in the cluster that receives this.
     package var sourceID = KafkaUUID.zero
     package var phase = MirrorPhase.copying
-    package var serial: Int64 = 0
-    /// Where each partition was promoted; empty until all have been.
-    package var promotionOffsets: [Int64] = []
+    package var serial: UInt64 = 0
+    package var partitionCount: Int32 = 0
+    /// Whether a change of the topic is queued, or some partitions have yet to complete it.
+    package var isBusy = false
+    package var savedRecords: [String] = []
     /// Whether the mirror has copied the final offsets of all groups that do not run on the source.
     package var hasFinalOffsets = false
     package var failure = ""
@@ -84,7 +94,7 @@ package struct PromotionOptions: Sendable {
 }
 
 /// The result of a ``MirrorOperation``. It travels in the `MirrorResponse` field of DescribeCluster.
-package struct MirrorReply: Sendable {
+package struct MirrorReply: Error {
     /// `NOT_CONTROLLER` and `REQUEST_TIMED_OUT` ask for a retry. `POLICY_VIOLATION` means that a finding blocks the operation.
     package var code = ErrorCode.none
     /// The error, or what was or would be done.
@@ -100,6 +110,10 @@ package struct MirrorReply: Sendable {
     package var remainingGroups: [String] = []
 
     package init() {}
+
+    package init(_ code: ErrorCode, _ message: String, topics: [String] = [], findings: [MirrorFinding] = []) {
+        (self.code, self.message, self.topics, self.findings) = (code, message, topics, findings)
+    }
 }
 
 /// Something that an operator should know about a link.
@@ -190,6 +204,8 @@ package struct LinkGroupStatus: Codable, Equatable, Sendable {
 
     package var name = ""
     package var state = State.idle
+    /// Whether its offsets cannot be read or stored.
+    package var hasFailed = false
     /// What it waits for, or why its offsets are not copied.
     package var detail = ""
     /// The client id and the host of its members on the source.

@@ -6,8 +6,7 @@ extension MetadataImage {
     package mutating func replay(_ command: MetadataCommand) {
         version += 1
         switch command {
-        case .formCluster(let id):
-            if clusterID == .zero { clusterID = id }
+        case .formCluster(let id): if clusterID == .zero { clusterID = id }
         case .registerNode(let node):
             if directories[node.id]?.last?.directory != node.directory {
                 directories[node.id, default: []].append(DirectoryRecord(directory: node.directory, since: nextGroup))
@@ -31,14 +30,10 @@ extension MetadataImage {
             guard transactionShards == nil || transactionShards?.count == placement.count else { return }
             noteLeft(transactionShards, for: placement)
             transactionShards = placement
-        case .createTopic(let topic):
-            insert(topic)
-        case .deleteTopic(let id):
-            remove(id)
-        case .addPartitions(let id, let partitions):
-            extend(id, with: partitions)
-        case .moveReplicas(let id, let moves):
-            move(moves, of: id)
+        case .createTopic(let topic): insert(topic)
+        case .deleteTopic(let id): remove(id)
+        case .addPartitions(let id, let partitions): extend(id, with: partitions)
+        case .moveReplicas(let id, let moves): move(moves, of: id)
         case .endMoves(let groups):
             for group in groups { moves[group] = nil }
         case .setTopicConfigs(let id, let changes):
@@ -67,8 +62,8 @@ extension MetadataImage {
             for (quota, value) in changes { quotas[entity][quota] = value }
             quotasVersion = version
         case .setToken(let id, let token): tokens[id] = token
-        case .allocateProducerIDs(_, let next):
-            nextProducerID = max(nextProducerID, next)
+        case .mirror(let change): change.replay(on: &self)
+        case .allocateProducerIDs(_, let next): nextProducerID = max(nextProducerID, next)
         }
     }
 
@@ -89,6 +84,7 @@ extension MetadataImage {
 
     private mutating func remove(_ id: KafkaUUID) {
         guard let name = topicNames.removeValue(forKey: id), let topic = topics.remove(name) else { return }
+        mirrors.replayDeletion(of: topic)
         let key = TopicName.collisionKey(name)
         let left = collisions[key, default: 1] - 1
         collisions[key] = left == 0 ? nil : left

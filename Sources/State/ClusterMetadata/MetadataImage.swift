@@ -35,6 +35,7 @@ package struct MetadataImage: Sendable {
     package internal(set) var quotas = QuotaTable()
     /// The ``version`` of the last change to the quotas.
     package internal(set) var quotasVersion: UInt64 = 0
+    package internal(set) var mirrors = MirrorTable()
     /// The data directories that each node has had, oldest first.
     package internal(set) var directories: [NodeID: [DirectoryRecord]] = [:]
     /// The initial replicas of each partition that has been reassigned.

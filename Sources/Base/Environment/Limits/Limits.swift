@@ -17,6 +17,7 @@ public struct Limits: Sendable {
     public var archive = ArchiveLimits()
     public var seaweedmq = PublishingLimits()
     public var schemaRegistry = RegistryLimits()
+    public var links = LinkLimits()
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()

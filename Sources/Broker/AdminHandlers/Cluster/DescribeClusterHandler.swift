@@ -15,6 +15,7 @@ import TieredStorage
 /// - v2: on request, also fenced brokers (KIP-1073): nodes that have long been unresponsive, or that serve no client.
 /// - On request: this node's own status (`IncludeNode`, a Martlet extension).
 /// - On request: serves a request of the schema registry's REST API instead (`RegistryTarget`, a Martlet extension).
+/// - On request: runs an operation on the links to other clusters instead (`MirrorRequest`, a Martlet extension).
 /// - On request: begins or continues a flush of the archive (`ArchiveFlushId`, a Martlet extension).
 struct DescribeClusterHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
@@ -30,6 +31,7 @@ struct DescribeClusterHandler: RequestHandler {
     let accessControl: AccessControl
     let registry: RegistryGate
     let runtime: CoreRuntime
+    let mirrors: MirrorRequests
 
     static func admit(_ message: inout DescribeClusterRequest, for access: Access) -> Admission<DescribeClusterResponse> {
         // Any client may see the nodes' addresses, but a node's status requires Describe on the cluster.
@@ -42,6 +44,9 @@ struct DescribeClusterHandler: RequestHandler {
 
     func handle(_ message: DescribeClusterRequest, _ request: Request) {
         if registry.isEnabled, !message.registryTarget.isEmpty { return serveRegistry(message, request) }
+        if message.mirrorRequest.readableBytes > 0 {
+            return mirrors.serve(message.mirrorRequest, request, access: accessControl.access(of: request))
+        }
         var response = DescribeClusterResponse()
         switch message.endpointType {
         case 1: break

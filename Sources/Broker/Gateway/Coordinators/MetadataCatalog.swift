@@ -57,6 +57,10 @@ final class MetadataCatalog: GroupCatalog {
         return (image.topics[name]?.partitions ?? []).map { partition in partition.replicas.reduce(0) { $0 | (bits[$1] ?? 0) } }
     }
 
+    func mirrorsOffsets(of group: String, in topic: String) -> Bool {
+        image.mirrors.hasLinks && image.topics[topic].flatMap { image.mirrors.link(holding: group, in: $0.id) } != nil
+    }
+
     func describable(_ topics: [String], by principal: String, at address: String) -> [String] {
         guard var authorizer = authorization.map({ Authorizer($0) }) else { return topics }
         let rights = authorizer.rights(of: Name(principal), at: address, by: image.acls, version: image.aclsVersion)

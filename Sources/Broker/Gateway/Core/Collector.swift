@@ -1,10 +1,10 @@
 /// Collects a known number of results, and passes them on in order when the last has arrived. Confined to its core.
-final class Collector<Value> {
+package final class Collector<Value> {
     private var values: [Value?]
     private var open: Int
     private let done: ([Value]) -> Void
 
-    init(count: Int, _ done: @escaping ([Value]) -> Void) {
+    package init(count: Int, _ done: @escaping ([Value]) -> Void) {
         values = Array(repeating: nil, count: count)
         open = count
         self.done = done
@@ -12,7 +12,7 @@ final class Collector<Value> {
     }
 
     /// Call once for each position.
-    func set(_ position: Int, _ value: Value) {
+    package func set(_ position: Int, _ value: Value) {
         values[position] = value
         open -= 1
         if open == 0 { done(values.compactMap { $0 }) }

@@ -42,6 +42,7 @@ package final class GatewayCore {
     package let shareLeaders: ShareLeaders
     package let shareStates: ShareStateClient
     let shareRequests: ShareRequests
+    let groupGate: GroupGate
     // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
@@ -105,9 +106,12 @@ package final class GatewayCore {
             runtime: runtime, localNode: shared.localNode, cluster: cluster, engine: engine, budget: shared.shareSessions.budget,
             rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)
         shareStates = ShareStateClient(runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient)
+        groupGate = GroupGate(
+            runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
+            limits: shared.localNode.limits.links)
         shareRequests = ShareRequests(
             leaders: shareLeaders, sessions: shared.shareSessions, liveCluster: shared.liveCluster, accessControl: accessControl,
-            quotas: quotas, fetchWaits: fetchWaits)
+            quotas: quotas, fetchWaits: fetchWaits, groupGate: groupGate)
         connections = CoreConnections(
             core: index, environment: shared.localNode.environment, limits: shared.localNode.limits.connections, budget: budget,
             server: self)

@@ -34,6 +34,9 @@ package final class ClusterState {
         return image
     }
 
+    /// Whether the cluster has links to other clusters. It does not copy the image.
+    var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
+
     /// The broker settings that are in force on this node.
     package var settings: BrokerSettings { localNode.settings(in: metadata) }
 
@@ -52,7 +55,7 @@ package final class ClusterState {
     var expectsConsumerProtocol: Bool { expects(.consumerProtocol) }
 
     /// Whether the cluster has a feature level, or is about to reach it.
-    func expects(_ level: FeatureLevel) -> Bool { Self.expects(level, in: metadata) }
+    package func expects(_ level: FeatureLevel) -> Bool { Self.expects(level, in: metadata) }
 
     static func expects(_ level: FeatureLevel, in image: MetadataImage) -> Bool {
         image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }

@@ -47,7 +47,7 @@ extension Route {
         // The members and offsets of share groups
         Route {
             AlterShareGroupOffsetsHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates, gate: $0.groupGate)
         },
         Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
         Route {
@@ -55,7 +55,7 @@ extension Route {
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
         },
         Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
-        Route { ShareGroupHeartbeatHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route { ShareGroupHeartbeatHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
 
         // Consumer groups
         Route {
@@ -65,7 +65,7 @@ extension Route {
             ConsumerGroupHeartbeatHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient, cluster: $0.cluster,
                 coordinatorClient: $0.coordinatorClient,
-                disconnects: $0.disconnects)
+                disconnects: $0.disconnects, gate: $0.groupGate)
         },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
         Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
@@ -75,7 +75,7 @@ extension Route {
                 cluster: $0.cluster, leaderWaits: $0.leaderWaits)
         },
         Route { HeartbeatHandler(localNode: $0.shared.localNode, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
-        Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
         Route {
             LeaveGroupHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient,
@@ -85,9 +85,9 @@ extension Route {
             ListGroupsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, workers: $0.workers)
         },
-        Route { OffsetCommitHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
+        Route { OffsetCommitHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
         Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
-        Route { OffsetFetchHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route { OffsetFetchHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupGate) },
         Route { SyncGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
 
         // Transactions
@@ -105,7 +105,7 @@ extension Route {
         Route {
             TxnOffsetCommitHandler(
                 cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, transactionJoiner: $0.transactionJoiner,
-                disconnects: $0.disconnects)
+                disconnects: $0.disconnects, gate: $0.groupGate)
         },
         Route { WriteTxnMarkersHandler(partitions: $0.partitions) },
     ]

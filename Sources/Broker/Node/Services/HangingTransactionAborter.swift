@@ -65,8 +65,7 @@ final class HangingTransactionAborter {
             }
         }
         // No coordinator has assigned a higher id (see `ProducerIDBlock`). A caller of the engine that writes its own markers may use one.
-        let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
-        abortUnlisted(found.filter { $0.key.producerID < limit }, joinable: [], asking: shards.groups[...])
+        abortUnlisted(found.filter { $0.key.producerID < ProducerIDBlock.limit }, joinable: [], asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.

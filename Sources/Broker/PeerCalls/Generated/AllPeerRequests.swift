@@ -33,4 +33,8 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     ShareStateCall.self,  // 210
     DeadLettersCall.self,  // 211
     ShareStartsCall.self,  // 212
+    MirrorAdminCall.self,  // 220
+    PartitionProgressCall.self,  // 221
+    GroupArrivalCall.self,  // 222
+    LinkGroupsCall.self,  // 223
 ]

@@ -41,7 +41,7 @@ package struct BrokerSettings: Sendable {
         return topic.config.defaultValue
     }
 
-    func topicDefault(named name: String) -> String? { TopicConfigs.definition(name).flatMap(topicDefault) }
+    package func topicDefault(named name: String) -> String? { TopicConfigs.definition(name).flatMap(topicDefault) }
 }
 
 extension MetadataImage {

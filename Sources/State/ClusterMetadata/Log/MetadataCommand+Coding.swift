@@ -13,7 +13,7 @@ extension MetadataCommand {
         case registerNode, createTopic, deleteTopic, addPartitions, setTopicConfigs, setBrokerConfigs, allocateProducerIDs, setGroupConfigs
         case placeShards
         case unregisterNode, moveReplicas, endMoves, raiseFeatureLevel, placeTransactionShards, setCredential, addRules, removeRules
-        case setQuotas, setToken, registerSecurity
+        case setQuotas, setToken, registerSecurity, mirror
     }
 
     /// Encodes the kind, the version and then the fields.
@@ -104,6 +104,9 @@ extension MetadataCommand {
             writer.text(id)
             writer.flag(token != nil)
             if let token { writer.token(token) }
+        case .mirror(let change):
+            begin(.mirror)
+            writer.mirrorChange(change)
         case .allocateProducerIDs(let node, let next):
             begin(.allocateProducerIDs)
             writer.int(node.rawValue)
@@ -156,6 +159,7 @@ extension MetadataCommand {
             }
             self = .setQuotas(entity, Dictionary(changes) { _, last in last })
         case .setToken: self = .setToken(id: try reader.text(), try reader.flag() ? try reader.token() : nil)
+        case .mirror: self = .mirror(try reader.mirrorChange())
         case .allocateProducerIDs: self = .allocateProducerIDs(node: NodeID(try reader.int()), next: try reader.int())
         }
     }

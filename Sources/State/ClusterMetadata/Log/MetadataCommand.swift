@@ -41,6 +41,7 @@ package enum MetadataCommand: Sendable {
     case setQuotas(QuotaEntity, [Quota: Double?])
     /// nil deletes the token. Since `FeatureLevel.tokens`.
     case setToken(id: String, DelegationToken?)
+    case mirror(MirrorChange)
     /// All producer ids below `next` are allocated. The newest block belongs to `node`.
     case allocateProducerIDs(node: NodeID, next: Int64)
 }
@@ -52,7 +53,7 @@ extension MetadataCommand {
         case .createTopic, .addPartitions, .setGroupConfigs, .allocateProducerIDs, .setCredential, .addRules, .setQuotas: true
         case .setToken(_, let token): token != nil
         case .formCluster, .registerNode, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards, .deleteTopic,
-            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity:
+            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror:
             false
         }
     }

@@ -19,6 +19,8 @@ extension MetadataDelta {
             }
             if let known = old.topic(id: topic.id), known.configs != topic.configs { topicsConfigured.insert(topic.id) }
         }
+        linksChanged = old.mirrors.links != new.mirrors.links
+        noteMirrored(new.mirrors.contents.topics.compactMap { linksChanged || old.mirrors[$0.key] != $0.value ? $0.key : nil })
         brokersConfigured = old.brokerConfigs != new.brokerConfigs
         nodesChanged = old.nodes != new.nodes || old.featureLevel != new.featureLevel || old.security != new.security
     }

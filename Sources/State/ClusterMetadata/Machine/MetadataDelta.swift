@@ -25,12 +25,16 @@ package struct MetadataDelta: Sendable {
     package var brokersConfigured = false
     /// A node was added, removed or changed its registration, or the feature level was raised.
     package var nodesChanged = false
+    /// Topics whose mirror state or link changed. They are in ``topicsConfigured`` too.
+    package var topicsMirrored: Set<KafkaUUID> = []
+    /// A link was created, changed or deleted.
+    package var linksChanged = false
 
     package init() {}
 
     package var isEmpty: Bool {
         created.isEmpty && removed.isEmpty && topicsDeleted.isEmpty && topicsConfigured.isEmpty && !brokersConfigured && !nodesChanged
-            && !shardsPlaced && moved.isEmpty
+            && !shardsPlaced && moved.isEmpty && !linksChanged
     }
 
     /// Notes what `command` will change in `image`, before it is replayed.
@@ -67,7 +71,34 @@ package struct MetadataDelta: Sendable {
             }
         case .setTopicConfigs(let id, _): topicsConfigured.insert(id)
         case .setBrokerConfigs: brokersConfigured = true
+        case .mirror(let change): note(change, before: image)
         }
+    }
+
+    private mutating func note(_ change: MirrorChange, before image: MetadataImage) {
+        switch change {
+        case .setLink(let link): noteLink(link.name, in: image)
+        case .deleteLink(let name): noteLink(name, in: image)
+        case .setTopics(let topics): noteMirrored(topics.map(\.id))
+        case .placeGroups, .own, .forgetDeletedTopics: break
+        case .replacePartition:
+            guard let (topic, index, old, new) = change.replacement(in: image) else { return }
+            removed.append(old)
+            created.removeAll { $0.record.group == old }
+            moved.removeAll { $0.record.group == old }
+            note([new], of: topic, from: index)
+            noteMirrored([topic.id])
+        }
+    }
+
+    private mutating func noteLink(_ name: String, in image: MetadataImage) {
+        linksChanged = true
+        noteMirrored(LinkedTopic.all(of: name, in: image).map(\.record.id))
+    }
+
+    mutating func noteMirrored(_ topics: [KafkaUUID]) {
+        topicsMirrored.formUnion(topics)
+        topicsConfigured.formUnion(topics)
     }
 
     private mutating func note(_ partitions: [PartitionRecord], of topic: TopicRecord, from first: Int) {

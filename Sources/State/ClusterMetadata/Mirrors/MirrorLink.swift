@@ -81,19 +81,25 @@ package struct MirroredTopic: Equatable, Sendable {
     /// The topic's id on the source; zero if it has none.
     package var sourceID: KafkaUUID
     package var phase: MirrorPhase
-    /// Grows with each change of ``phase``, ``sharedEnds`` or ``recopies``.
-    package var serial: Int64 = 1
-    /// For a topic that has yielded: the offset at which the other cluster promoted each partition. Later local records are discarded.
-    package var sharedEnds: [Int64] = []
-    /// The partitions that an administrator wants copied afresh, each with the serial of that request.
-    package var recopies: [Int32: Int64] = [:]
+    /// Grows with each change of ``phase``.
+    package var serial: UInt64 = 1
+    /// The serial with which the topic last became a mirror.
+    package var mirroredSince: UInt64 = 1
+    /// The lowest leader epoch to advertise. Clients may remember the epochs of a partition that was copied afresh.
+    package var epochMin: Int32 = 0
+    /// Above 0, the topic waits for its turn to be promoted or, if it accepts writes, to yield.
+    package var attemptsLeft: UInt8 = 0
     package var groupRule = GroupRule.all
     /// The ``MirrorTable/adoptions`` with which the topic began to follow the source.
     package var adoption: Int64 = 0
     /// While the topic yields: the serial of its mirror. The other cluster starts a promotion only from that serial.
-    package var mirrorSerial: Int64 = 0
+    package var mirrorSerial: UInt64 = 0
     /// Whether the source mirrors this topic after its promotion, so that later records there are no forgotten producer's.
     package var isReversed = false
+    /// Whether the topic has yielded, and may still have records that its source lacks. Such partitions are saved and copied afresh.
+    package var isFailingBack = false
+    /// Where the records that were discarded last are saved.
+    package var savedRecords: [String] = []
     /// Why the last promotion or reversal was given up; empty if it was not.
     package var failure = ""
 

@@ -1,4 +1,5 @@
 package import Authorization
+package import Environment
 import HashTreeCollections
 package import KafkaProtocol
 package import Quotas
@@ -14,6 +15,24 @@ package enum MirrorChange: Sendable {
     case own(link: String, acls: [AccessRule], quotas: [QuotaEntity], isOwned: Bool)
     /// Lets the link mirror topics again that were deleted here.
     case forgetDeletedTopics(link: String, [String])
+    /// Gives a partition a new, empty Raft group, so that it is copied afresh.
+    case replacePartition(topic: KafkaUUID, index: Int32, PartitionRecord)
+
+    /// The topic as ``replacePartition(topic:index:_:)`` finds it; nil for other changes, and if the partition does not exist.
+    package func replacement(in image: MetadataImage) -> (topic: TopicRecord, index: Int, old: RaftGroupID, new: PartitionRecord)? {
+        guard case .replacePartition(let id, let index, let record) = self, let topic = image.topic(id: id),
+            let old = image.partition(topic.name, index)
+        else { return nil }
+        return (topic, Int(index), old.group, record)
+    }
+
+    func replay(on image: inout MetadataImage) {
+        guard case (var topic, let index, let old, let new)? = replacement(in: image) else { return image.mirrors.replay(self) }
+        topic.partitions[index] = new
+        image.topics[topic.name] = topic
+        (image.firstReplicas[old], image.moves[old]) = (nil, nil)
+        image.nextGroup = max(image.nextGroup, RaftGroupID(new.group.rawValue + 1))
+    }
 }
 
 /// The links and the mirrored topics. Copies share structure, and an empty table is one nil pointer.
@@ -86,6 +105,7 @@ package struct MirrorTable: Sendable {
             next.ledgers[link]?.quotas.subtract(quotas)
         case .forgetDeletedTopics(let link, let names):
             for name in names { next.ledgers[link]?.deletedTopics[name] = nil }
+        case .replacePartition: return
         }
         contents = next
     }

@@ -42,6 +42,7 @@ extension MetadataImage {
         if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigUpdate(name: $0, value: configs[$0]) }
+        try mirrors.checkSettings(changes, of: alteration.resource, among: topics)
         return changes.isEmpty ? nil : table.command(changes)
     }
 

@@ -45,6 +45,7 @@ extension MetadataImage {
         guard let topic = topics[increase.topic] else {
             throw OperationError(.unknownTopic, "The topic '\(increase.topic)' does not exist")
         }
+        try mirrors.checkChange(of: "its partitions", in: topic, as: .invalidPartitions)
         let now = topic.partitions.count
         let added = Int(increase.count) - now
         guard added > 0 else {

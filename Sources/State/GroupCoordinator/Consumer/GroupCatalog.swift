@@ -21,6 +21,8 @@ package protocol GroupCatalog: Sendable {
     var racks: [String] { get }
     /// For each partition of the topic, bit `i` is set if it has a replica in `racks[i]`.
     func replicaRacks(ofTopic name: String) -> [UInt64]
+    /// Whether the group's offsets in the topic are copies of those on a mirror's source.
+    func mirrorsOffsets(of group: String, in topic: String) -> Bool
     /// Those of the topics that the ACLs let a client describe.
     func describable(_ topics: [String], by principal: String, at address: String) -> [String]
 }

@@ -43,6 +43,7 @@ extension OffsetCleaner {
         let subscription = group.membership.subscription
         var expired: [GroupPartition] = []
         for topic in group.offsets.topics where state.mutant == .expiryWhileMembers || !subscription.includes(topic.name) {
+            if topic.origin != nil, state.catalog.mirrorsOffsets(of: name, in: topic.name) { continue }
             for entry in topic.partitions
             where rule.isDue(entry.offset, at: now) && !state.image.transactional.has(name, topic.name, entry.partition) {
                 if expired.count == count { return expired }

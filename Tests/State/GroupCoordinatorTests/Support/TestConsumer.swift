@@ -30,6 +30,8 @@ struct TestCatalog: GroupCatalog {
         ShareMemberSettings(timing: timing, membersMax: settings.membersMax, partitionMembersMin: partitionMembersMin)
     }
 
+    func mirrorsOffsets(of group: String, in topic: String) -> Bool { false }
+
     func describable(_ topics: [String], by principal: String, at address: String) -> [String] {
         topics.filter { hidden[principal]?.contains($0) != true }
     }

@@ -27,6 +27,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
+    let gate: GroupGate
 
     private typealias Response = ConsumerGroupHeartbeatResponse
 
@@ -60,6 +61,14 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     }
 
     func handle(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
+        guard message.memberEpoch == 0, gate.isActive else { return perform(message, request) }
+        let topics = (message.subscribedTopicNames ?? []) + gate.topics(matching: message.subscribedTopicRegex)
+        gate.pass(request, of: message.groupId, reading: topics) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        }
+    }
+
+    private func perform(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
         guard cluster.enablesConsumerProtocol else {
             return request.respond(Self.failure(.unsupportedVersion, "The consumer group protocol is disabled on this node."))
         }

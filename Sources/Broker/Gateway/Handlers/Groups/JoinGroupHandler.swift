@@ -11,6 +11,7 @@ struct JoinGroupHandler: RequestHandler {
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
+    let gate: GroupGate
 
     static func admit(_ message: inout JoinGroupRequest, for access: Access) -> Admission<JoinGroupResponse> {
         access.toGroup(message.groupId, .read) { code in
@@ -22,6 +23,14 @@ struct JoinGroupHandler: RequestHandler {
     }
 
     func handle(_ message: JoinGroupRequest, _ request: Request) {
+        guard gate.isActive else { return perform(message, request) }
+        let topics = message.protocols.prefix(1).flatMap { MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType) }
+        gate.pass(request, of: message.groupId, reading: topics) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(message, .coordinatorLoadInProgress, request.version)) }
+        }
+    }
+
+    private func perform(_ message: JoinGroupRequest, _ request: Request) {
         let (version, group) = (request.version, message.groupId)
         let client = disconnects.noteMember(message.memberId, of: group, on: request)
         coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
@@ -34,14 +43,15 @@ struct JoinGroupHandler: RequestHandler {
                     _ = disconnects.noteMember(response.memberId, of: group, on: request)
                 }
                 request.respond(response)
-            case .failure(let error):
-                request.respond(
-                    JoinGroupResponse.with {
-                        $0.errorCode = ErrorCode(error, to: request.apiKey)
-                        $0.memberId = message.memberId
-                        if version < 7 { $0.protocolName = "" }
-                    })
+            case .failure(let error): request.respond(Self.failure(message, ErrorCode(error, to: request.apiKey), version))
             }
+        }
+    }
+
+    private static func failure(_ message: JoinGroupRequest, _ code: ErrorCode, _ version: Int16) -> JoinGroupResponse {
+        .with {
+            ($0.errorCode, $0.memberId) = (code, message.memberId)
+            if version < 7 { $0.protocolName = "" }
         }
     }
 }

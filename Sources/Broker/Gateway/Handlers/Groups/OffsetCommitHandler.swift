@@ -15,6 +15,7 @@ struct OffsetCommitHandler: RequestHandler {
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
+    let gate: GroupGate
 
     private typealias Topic = OffsetCommitResponse.OffsetCommitResponseTopic
 
@@ -30,6 +31,14 @@ struct OffsetCommitHandler: RequestHandler {
     }
 
     func handle(_ message: OffsetCommitRequest, _ request: Request) {
+        guard gate.isActive else { return perform(message, request) }
+        let topics = message.topics.compactMap { request.version >= 10 ? cluster.metadata.topicNames[$0.topicId] : $0.name }
+        gate.pass(request, of: message.groupId, reading: topics) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(message, .coordinatorLoadInProgress)) }
+        }
+    }
+
+    private func perform(_ message: OffsetCommitRequest, _ request: Request) {
         let metadata = cluster.metadata
         let version = request.version
         guard request.context.take(work: message.topics.reduce(0) { $0 + 1 + $1.partitions.count }) else {

@@ -21,6 +21,7 @@ struct OffsetFetchHandler: RequestHandler {
     let cluster: ClusterState
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
+    let gate: GroupGate
 
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
     private typealias RequestedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
@@ -61,6 +62,7 @@ struct OffsetFetchHandler: RequestHandler {
                 }
             }
             let named = group
+            func fetch() {
             coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
                 groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
             } done: { result in
@@ -74,6 +76,11 @@ struct OffsetFetchHandler: RequestHandler {
                 if version >= 10 { response.topics = response.topics.compactMap { Self.identified($0, metadata) } }
                 if response.errorCode.isNone { response.topics += refused }
                 done(response)
+            }
+            }
+            guard gate.isActive, let topics = named.topics else { return fetch() }
+            gate.pass(request, of: named.groupId, reading: topics.map(\.name), moves: false) { passes in
+                if passes { fetch() } else { done(Self.failure(named, .coordinatorLoadInProgress, version)) }
             }
         } done: { groups in
             request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))

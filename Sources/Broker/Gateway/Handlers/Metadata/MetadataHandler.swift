@@ -79,7 +79,7 @@ struct MetadataHandler: RequestHandler {
             }
             return seen.insert(name).inserted ? name : nil
         }
-        return Array(missing.prefix(localNode.limits.metadata.autoCreatedPerRequestMax))
+        return topicCreator.notAwaitedByLinks(Array(missing.prefix(localNode.limits.metadata.autoCreatedPerRequestMax)))
     }
 
     /// The Raft groups of the requested partitions that have a leader or can elect one.

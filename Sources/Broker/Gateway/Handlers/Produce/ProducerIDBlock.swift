@@ -7,8 +7,15 @@ import KafkaProtocol
 ///
 /// No block starts below the Unix time in milliseconds. A restore or a recovery takes the metadata back in time, but producers keep
 /// running. If a new producer got the id of one of them, partitions would acknowledge its batches as retries, and drop them.
+///
+/// For the same reason each cluster adds a base of its own, derived from its id: a mirror brings the producers of two clusters together.
 package final class ProducerIDBlock {
     private static let size: Int64 = 1000
+    /// All ids stay below this, so JSON readers keep them exact.
+    package static let limit: Int64 = 1 << 53
+
+    /// Above the ids of Kafka, which counts from 0, and above those of releases that used the time alone.
+    static func base(of cluster: KafkaUUID) -> Int64 { 1 << 44 + Int64(cluster.low % (1 << 52)) }
 
     private let controllerClient: ControllerClient
     private let clock: any Clock
@@ -40,8 +47,7 @@ package final class ProducerIDBlock {
         let (node, mutant) = (node, mutant)
         let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
         controllerClient.perform { image in
-            // Skip 0, because some clients and tools treat it as an unset field.
-            let first = max(1, lowest, image.nextProducerID)
+            let first = max(Self.base(of: image.clusterID) + lowest, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
         } done: { [weak self] result in

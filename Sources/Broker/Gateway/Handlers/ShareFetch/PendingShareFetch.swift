@@ -105,6 +105,7 @@ final class PendingShareFetch: LongPoll {
             case .nobody(let failure): fail(position, with: failure)
             // The group's start offsets are not restored yet.
             case _ where restore?.holds(metadata.topic(id: partition.topicID)) ?? false: break
+            case _ where shares.groupGate.holds(exchange.group.text, in: partition.topicID): break
             case .remote(let node): byNode[node, default: []].append(position)
             case .local(let id):
                 silent.insert(position)

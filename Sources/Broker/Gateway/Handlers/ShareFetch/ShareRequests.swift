@@ -33,6 +33,7 @@ final class ShareRequests {
     let leaders: ShareLeaders
     let fetchWaits: FetchWaits
     let quotas: QuotaEnforcer
+    let groupGate: GroupGate
     private let liveCluster: LiveCluster
     private let accessControl: AccessControl
     private let sessions: ShareSessions
@@ -47,8 +48,9 @@ final class ShareRequests {
 
     init(
         leaders: ShareLeaders, sessions: ShareSessions, liveCluster: LiveCluster, accessControl: AccessControl, quotas: QuotaEnforcer,
-        fetchWaits: FetchWaits
+        fetchWaits: FetchWaits, groupGate: GroupGate
     ) {
+        self.groupGate = groupGate
         (runtime, localNode, cluster, self.leaders, self.sessions) = (
             leaders.runtime, leaders.localNode, leaders.cluster, leaders, sessions
         )

@@ -23,6 +23,7 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
     let shareStates: ShareStateClient
+    let gate: GroupGate
 
     typealias Response = AlterShareGroupOffsetsResponse
 
@@ -37,6 +38,14 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     }
 
     func handle(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
+        guard gate.isActive else { return perform(message, request) }
+        let topics = message.topics.map(\.topic)
+        gate.pass(request, of: message.groupId, reading: topics) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        }
+    }
+
+    private func perform(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
         guard request.context.take(work: message.topics.reduce(message.redrives.count) { $0 + 1 + $1.partitions.count }) else {
             return request.respond(Self.failure(.policyViolation, "The request names too many partitions."))
         }

@@ -20,6 +20,7 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
+    let gate: GroupGate
 
     static func admit(_ message: inout ShareGroupHeartbeatRequest, for access: Access) -> Admission<ShareGroupHeartbeatResponse> {
         guard access.allows(.read, on: .group, message.groupId) else { return .refused(failure(.groupAuthorizationFailed)) }
@@ -29,6 +30,14 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
     }
 
     func handle(_ message: ShareGroupHeartbeatRequest, _ request: Request) {
+        guard message.memberEpoch == 0, gate.isActive else { return perform(message, request) }
+        let topics = message.subscribedTopicNames ?? []
+        gate.pass(request, of: message.groupId, reading: topics) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        }
+    }
+
+    private func perform(_ message: ShareGroupHeartbeatRequest, _ request: Request) {
         guard request.context.take(work: message.subscribedTopicNames?.count ?? 0) else {
             return request.respond(Self.failure(.invalidRequest, "The request names too many topics."))
         }

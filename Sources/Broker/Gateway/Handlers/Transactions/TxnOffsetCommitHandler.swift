@@ -18,6 +18,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
     let coordinatorClient: CoordinatorClient
     let transactionJoiner: TransactionJoiner
     let disconnects: GroupDisconnects
+    let gate: GroupGate
 
     private typealias Topic = TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic
 
@@ -38,10 +39,17 @@ struct TxnOffsetCommitHandler: RequestHandler {
     }
 
     func handle(_ message: TxnOffsetCommitRequest, _ request: Request) {
-        guard request.version >= 6 else { return commit(message, request) }
+        guard request.version >= 6 else { return passGate(message, request) }
         var named = message
         for index in named.topics.indices { named.topics[index].name = cluster.metadata.topicNames[message.topics[index].topicId] ?? "" }
-        commit(named, request)
+        passGate(named, request)
+    }
+
+    private func passGate(_ message: TxnOffsetCommitRequest, _ request: Request) {
+        guard gate.isActive else { return commit(message, request) }
+        gate.pass(request, of: message.groupId, reading: message.topics.map(\.name)) { passes in
+            if passes { commit(message, request) } else { Self.respond(message, request) { _, _ in .coordinatorLoadInProgress } }
+        }
     }
 
     /// - Parameter message: a topic with an unknown id has an empty name.

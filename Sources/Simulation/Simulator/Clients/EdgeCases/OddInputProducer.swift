@@ -28,7 +28,7 @@ final class OddInputProducer: SimulatedClient {
     private static let roundsMax: Int16 = 20
     private static let newcomersPerRound: Int64 = 12
     /// Beyond the ids of other producers.
-    private static let firstID: Int64 = 1 << 43
+    private static let firstID: Int64 = 1 << 55
 
     private let index: Int
     private var link: LeaderLink

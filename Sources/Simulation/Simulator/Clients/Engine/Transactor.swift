@@ -36,7 +36,7 @@ final class Transactor: SimulatedClient {
 
     private static let patience: Int64 = 1_500_000_000
     /// Above the ids that the cluster assigns, so that no node aborts these transactions as hanging.
-    private static let firstID: Int64 = 1 << 42
+    private static let firstID: Int64 = 1 << 54
 
     init(index: Int, groups: [RaftGroupID], transactionsMax: UInt64, random: SeededRandom) {
         self.index = index

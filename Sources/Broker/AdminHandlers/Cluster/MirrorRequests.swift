@@ -1,0 +1,51 @@
+import Authorization
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import NIOCore
+import PeerCalls
+import Replication
+
+/// Authorizes the operations on links, and passes them to the controller.
+struct MirrorRequests {
+    /// Enough for certificates, and for the names of many topics.
+    private static let bytesMax = 4 << 20
+
+    let runtime: CoreRuntime
+    let cluster: ClusterState
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    let limits: LinkLimits
+
+    func serve(_ bytes: ByteBuffer, _ request: Request, access: Access) {
+        func respond(_ reply: MirrorReply) { request.respond(DescribeClusterResponse.with { $0.mirrorResponse = reply.encodedValue() }) }
+        let denial = MirrorReply(.clusterAuthorizationFailed, "viewing a link needs Describe on the cluster, and changing one needs Alter")
+        guard access.allowsOnCluster(.describe) else { return respond(denial) }
+        guard bytes.readableBytes <= Self.bytesMax else { return respond(MirrorReply(.invalidRequest, "the request is too large")) }
+        let operation: MirrorOperation
+        do throws(EntryCodingError) {
+            operation = try MirrorOperation.decodeValue(bytes)
+        } catch {
+            return respond(MirrorReply(.invalidRequest, "the request cannot be decoded: \(error)"))
+        }
+        guard operation.isReadOnly || access.allowsOnCluster(.alter) else { return respond(denial) }
+        guard cluster.metadata.featureLevel >= .mirrors else {
+            if case .status(link: "", _) = operation { return respond(MirrorReply()) }
+            let code: ErrorCode = cluster.expects(.mirrors) ? .notController : .unsupportedVersion
+            return respond(MirrorReply(code, "links can be used once every node is upgraded (martlet cluster status)"))
+        }
+        guard let controller = liveCluster.leader(of: .metadata)?.node else {
+            return respond(MirrorReply(.notController, "the cluster has no controller"))
+        }
+        let call = MirrorAdminCall(operation: operation, principal: "\(request.context.principal)")
+        let timeout = operation.isReadOnly ? limits.requestTimeout * 2 : limits.operationWaitMax + limits.requestTimeout * 4
+        runtime.ask(for: timeout) {
+            peerClient.send(call, to: controller, done: $0)
+        } done: { (reply: MirrorReply??) in
+            respond((reply ?? nil) ?? MirrorReply(.requestTimedOut, "the controller has not responded; the operation may still take effect"))
+        }
+    }
+}
