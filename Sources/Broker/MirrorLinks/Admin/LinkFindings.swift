@@ -1,0 +1,155 @@
+/// Words the state of a link for operators. Status, dry runs and health problems share these sentences.
+struct LinkFindings {
+    let link: String
+    var topics: [LinkedTopic] = []
+    var progress = LinkProgress()
+
+    private var following: [LinkedTopic] { topics.filter(\.state.phase.followsSource) }
+
+    func unreachable(_ reason: String) -> MirrorFinding {
+        MirrorFinding(
+            .blocker, "source-unavailable", "the source is unavailable: \(reason)",
+            remedy: "Check the source, or run `martlet mirror update \(link)`. If it is lost, run `martlet mirror promote \(link) --force`")
+    }
+
+    func groupsUnknown(_ reason: String) -> MirrorFinding {
+        MirrorFinding(
+            .blocker, "groups-unknown", "the offsets of groups are not up to date: \(reason)",
+            remedy: "Check both clusters. If the source is gone for good, run `martlet mirror promote \(link) --force`")
+    }
+
+    // MARK: - Partitions
+
+    /// One finding for each cause.
+    var troubles: [MirrorFinding] {
+        // A source that is switched off after the promotion harms nothing.
+        let troubled = progress.named(topics.filter { !$0.state.phase.acceptsWrites || $0.state.phase == .writingBack })
+        return Dictionary(grouping: troubled.filter { $0.report.trouble != nil }) { $0.report.trouble ?? "" }.map { reason, partitions in
+            let names = Phrase.list(partitions.map(\.name))
+            if partitions[0].report.stage == .stopped {
+                let remedy = "Copy it afresh with `martlet mirror recopy \(link)`, or keep it with `martlet mirror promote \(link) --force`"
+                return MirrorFinding(.blocker, "partition-stopped", "the copy of \(names) has stopped: \(reason)", remedy: remedy)
+            }
+            let remedy = "Check the source, and the ACLs of the link's user there"
+            return MirrorFinding(.warning, "partition-stalled", "no progress in \(names): \(reason)", remedy: remedy)
+        }.sorted { ($1.code, $0.text) < ($0.code, $1.text) }
+    }
+
+    var lateWrites: [MirrorFinding] {
+        let late = progress.named(topics.filter { $0.state.phase == .promoted && !$0.state.isReversed }).filter { $0.report.lateRecords > 0 }
+        let places = Phrase.list(late.map { "\($0.name) from offset \($0.report.promotionOffset ?? 0)" })
+        let count = Phrase.count(late.reduce(0) { $0 &+ $1.report.lateRecords }, "record")
+        let text = "a producer has written \(count) to the source since the promotion, which this cluster lacks: \(places)"
+        let remedy = "Move the producer, stop further writes with `martlet mirror fence \(link)`, and copy these with scripts/copy-records"
+        return late.isEmpty ? [] : [MirrorFinding(.warning, "forgotten-producer", text, remedy: remedy)]
+    }
+
+    var leaderless: [MirrorFinding] {
+        let names = following.flatMap { topic in progress.of(topic).enumerated().filter { $1 == nil }.map { "\(topic.name)-\($0.offset)" } }
+        let text = "no leader has reported for \(Phrase.list(names))"
+        return names.isEmpty ? [] : [MirrorFinding(.blocker, "partition-unavailable", text, remedy: "Run `martlet cluster status`")]
+    }
+
+    /// What the metadata remembers about the topics.
+    var history: [MirrorFinding] {
+        topics.flatMap { topic -> [MirrorFinding] in
+            var findings = topic.state.savedRecords.map(Self.saved)
+            if !topic.state.failure.isEmpty {
+                let text = "the last cut-over of \(topic.name) was given up: \(topic.state.failure)"
+                findings.append(MirrorFinding(.warning, "promotion-failed", text, remedy: "Remove the cause, and run the command again"))
+            }
+            if topic.state.sourceID != topic.record.id, !topic.state.sourceID.isZero {
+                let text = "topic \(topic.name) has another id than on the source, because an earlier copy had that id"
+                findings.append(MirrorFinding(.note, "topic-id-differs", text, remedy: "Restart franz-go clients when they move"))
+            }
+            return findings
+        }
+    }
+
+    static func saved(_ place: String) -> MirrorFinding {
+        MirrorFinding(.warning, "records-saved", "records that only one cluster had are saved and discarded: \(place)")
+    }
+
+    // MARK: - Groups
+
+    /// Nil if the group needs no attention.
+    func finding(about group: LinkGroupStatus) -> MirrorFinding? {
+        let override = "`martlet mirror move-group \(link) \(group.name)`"
+        switch group.state {
+        case .onBothSides:
+            let members = group.sourceMembers.isEmpty ? "" : "; on the source: \(Phrase.list(group.sourceMembers))"
+            let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
+            return MirrorFinding(.warning, "group-on-both-sides", text, remedy: "Stop its consumers in one cluster")
+        case .waiting:
+            let remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
+            return MirrorFinding(.warning, "group-waiting", "group \(group.name) cannot start here yet: \(group.detail)", remedy: remedy)
+        case _ where group.hasFailed:
+            let text = "the offsets of group \(group.name) are not copied: \(group.detail)"
+            let remedy = "Remove the cause, or run `martlet mirror update \(link) --exclude-groups`"
+            return MirrorFinding(.warning, "group-not-copied", text, remedy: remedy)
+        case .returning:
+            let remedy = "Stop its consumers here, and start them on the source once `martlet mirror status \(link)` shows it as idle"
+            return MirrorFinding(.warning, "group-returning", "group \(group.name) has not gone back yet: \(group.detail)", remedy: remedy)
+        case .onSource, .idle, .moved: return nil
+        }
+    }
+
+    // MARK: - Promotion
+
+    /// What would go wrong in a planned promotion of the topics.
+    /// - Parameter clients: the severity of groups that remain on the source.
+    func obstacles(groups: LinkGroups, clients: MirrorFinding.Severity, drainMax: Duration) -> [MirrorFinding] {
+        var findings = leaderless + troubles
+        let partitions = progress.named(following)
+        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ remedy: String, if test: (PartitionProgress) -> Bool) {
+            let names = partitions.filter { test($0.report) }.map(\.name)
+            if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text) \(Phrase.list(names))", remedy: remedy)) }
+        }
+        let lag = Phrase.count(partitions.reduce(0) { $0 &+ $1.report.lag }, "record")
+        add(.blocker, "lag", "the mirror lacks \(lag), and is too far behind in", "Wait until `martlet mirror status \(link)` shows little lag") {
+            $0.stage != .stopped && $0.lag > 0 && $0.lagMilliseconds > drainMax.milliseconds
+        }
+        let stop = "Stop transactional applications before the promotion, and start them on this cluster after it"
+        add(.blocker, "open-transaction", "transactions are open in", stop) { $0.openTransactions > 0 }
+        add(.warning, "transactional-producer", "transactional producers have written to", stop) { $0.transactionalProducers > 0 }
+        if let failure = groups.failure {
+            findings.append(groupsUnknown(failure))
+            findings[findings.count - 1].severity = clients == .blocker ? .blocker : .warning
+        }
+        let names = Set(following.map(\.name))
+        for group in groups.groups where group.topics.isEmpty || !names.isDisjoint(with: group.topics) {
+            guard group.state == .onSource || !group.sourceMembers.isEmpty else {
+                findings += finding(about: group).map { [$0] } ?? []
+                continue
+            }
+            let members = group.sourceMembers.isEmpty ? "" : " (\(Phrase.list(group.sourceMembers)))"
+            let effect = clients == .note ? "it keeps working there" : "it would get no new records"
+            let text = "group \(group.name) still runs on the source\(members), and \(effect)"
+            let remedy = clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
+            findings.append(MirrorFinding(clients, "group-on-source", text, remedy: remedy))
+        }
+        return findings
+    }
+
+    /// What a forced promotion of the topics loses, or has lost.
+    var losses: [MirrorFinding] {
+        let partitions = progress.named(topics.filter { $0.state.phase.followsSource || ($0.state.phase == .forced && !$0.state.isReversed) })
+        guard !partitions.isEmpty else { return [] }
+        let lacking = partitions.map { (name: $0.name, count: max($0.report.lag, $0.report.lateRecords)) }.filter { $0.count > 0 }
+        let places = lacking.isEmpty ? "" : " (\(Phrase.list(lacking.map { "\($0.count) in \($0.name)" })))"
+        var text = "the estimated loss is \(Phrase.count(lacking.reduce(0) { $0 &+ $1.count }, "record"))\(places)"
+        text += ", and whatever the source has accepted since the last contact"
+        if !following.isEmpty { text += ", up to \((partitions.map(\.report.lagMilliseconds).max() ?? 0) / 1000) s ago" }
+        var findings = [MirrorFinding(.warning, "estimated-loss", text)]
+        let open = partitions.filter { $0.report.stage == .promoted ? !$0.report.aborted.isEmpty : $0.report.openTransactions > 0 }
+        if !open.isEmpty {
+            let text = "the forced promotion aborts the open transactions of \(Phrase.list(open.map(\.name)))"
+            findings.append(MirrorFinding(.warning, "aborted-transaction", text))
+        }
+        let reports = topics.flatMap { topic in
+            progress.of(topic).enumerated().compactMap { index, report in report?.transactions(of: topic.name, partition: Int32(index)) }
+        }
+        let remedy = "Check the application's data for the missing part"
+        return findings + TornTransaction.find(in: reports).map { MirrorFinding(.warning, "torn-transaction", "\($0)", remedy: remedy) }
+    }
+}

@@ -1,0 +1,87 @@
+/// Checks and requests the promotion of topics, and reports how it has ended.
+struct LinkPromotion {
+    let admin: LinkAdmin
+    let target: LinkTarget
+
+    private var context: LinkContext { admin.context }
+    private var name: String { target.link.name }
+
+    func promote(_ options: PromotionOptions) throws(MirrorReply) {
+        guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
+        guard !options.isForced else { return force(isDryRun: options.isDryRun) }
+        // A repeated request only waits for the first.
+        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return awaitEnd(of: target.topics, []) }
+        check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
+            let names = topics.filter(\.state.phase.followsSource).map(\.name)
+            let action = "promote \(Phrase.count(names.count, "topic"))"
+            guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: options.isDryRun) else { return }
+            admin.change(topics) { topic in
+                TopicTransition(topic) { if Self.isIdleMirror(topic) { $0.attemptsLeft = PhaseRules.promotionAttempts } }
+            } then: {
+                awaitEnd(of: topics, findings)
+            }
+        }
+    }
+
+    private static func isIdleMirror(_ topic: LinkedTopic) -> Bool { topic.state.phase == .copying && topic.state.attemptsLeft == 0 }
+
+    /// Brings topics, settings, ACLs and offsets up to date, and lists what stands in the way.
+    func check(clients: MirrorFinding.Severity, done: @escaping ([LinkedTopic], [MirrorFinding]) -> Void) {
+        let session = target.session
+        guard target.topics.contains(where: \.state.phase.followsSource) else { return done(target.topics, []) }
+        session.topics.urgent.formUnion(target.topics.map(\.name))
+        session.topicJob.runSoon {
+            guard context.isController else { return admin.respond(MirrorReply(.notController, "the controller is changing")) }
+            if let outage = session.topics.outage { return done(target.topics, [LinkFindings(link: name).unreachable(outage.reason)]) }
+            session.accessJob.runSoon {
+                target.source.surveyGroups(refreshes: true) { groups in
+                    let topics = target.topics
+                    context.progress(of: topics) { progress in
+                        let words = LinkFindings(link: name, topics: topics, progress: progress)
+                        var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
+                        findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
+                        if target.link.isReverting {
+                            let remedy = "Run `martlet mirror revert \(name) --cancel`"
+                            findings.append(MirrorFinding(.blocker, "link-reverting", "the link is going back to the source", remedy: remedy))
+                        }
+                        done(topics, findings + session.access.findings)
+                    }
+                }
+            }
+        }
+    }
+
+    private func force(isDryRun: Bool) {
+        let topics = target.topics
+        context.progress(of: topics) { progress in
+            let names = topics.filter { !$0.state.phase.acceptsWrites }.map(\.name)
+            var findings = LinkFindings(link: name, topics: topics, progress: progress).losses
+            let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
+            findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
+            let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
+            guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
+            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, []) }
+        }
+    }
+
+    private func awaitEnd(of requested: [LinkedTopic], _ findings: [MirrorFinding]) {
+        func wait(for topics: [LinkedTopic], _ text: String) -> Bool {
+            if !topics.isEmpty { admin.retry("\(text) \(Phrase.list(topics.map(\.name)))") { awaitEnd(of: requested, findings) } }
+            return !topics.isEmpty
+        }
+        let topics = requested.current(in: context.image)
+        if wait(for: topics.filter { $0.state.attemptsLeft > 0 || $0.state.phase == .draining }, "still promoting") { return }
+        let promoted = topics.filter(\.state.phase.isPromoted)
+        context.progress(of: promoted) { progress in
+            if wait(for: promoted.filter { !progress.isWritable($0) }, "not all partitions accept writes yet in") { return }
+            if wait(for: promoted.filter { $0.state.groupRule == .all }, "promoted, but still copying the final offsets of") { return }
+            let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
+            let losses = LinkFindings(link: name, topics: promoted, progress: progress).losses
+            let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
+            admin.respond(
+                MirrorReply(
+                    failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)", topics: done.map(\.name),
+                    findings: LinkFindings(link: name, topics: failed).history + losses + findings))
+        }
+    }
+}

@@ -1,0 +1,179 @@
+/// Creates, updates and deletes links.
+struct LinkSetup {
+    private static let patternsMax = 1000
+    /// Enough for a key and a bundle of certificates.
+    private static let settingBytesMax = 900 << 10
+
+    let admin: LinkAdmin
+
+    private var context: LinkContext { admin.context }
+
+    static func validate(_ name: String, _ settings: LinkSettings) throws(MirrorReply) {
+        func require(_ condition: Bool, _ message: String) throws(MirrorReply) {
+            if !condition { throw MirrorReply(.invalidRequest, message) }
+        }
+        try require(TopicName.problem(name) == nil, "a link's name has 1 to 249 ASCII letters, digits, '.', '_' and '-'")
+        try require((1...100).contains(settings.bootstrap.count), "a link needs 1 to 100 addresses of its source")
+        try require(!settings.topics.isEmpty, "a link needs at least one topic or regular expression")
+        try require(settings.bytesPerSecond >= 0, "the rate limit cannot be negative")
+        let patterns = settings.topics + settings.excludedTopics + settings.groups + settings.excludedGroups
+        try require(patterns.count <= patternsMax, "a link has at most \(patternsMax) regular expressions")
+        try require(settings.encodedValue().readableBytes <= settingBytesMax, "a link's settings have at most \(settingBytesMax) bytes")
+        for pattern in patterns { _ = try LinkAdmin.filter([pattern]) }
+    }
+
+    /// Checks that the link can be added, or may replace its earlier self.
+    static func admit(_ link: MirrorLink, to image: MetadataImage, limits: LinkLimits) throws(MirrorReply) {
+        guard link.sourceClusterID != "\(image.clusterID)" else {
+            throw MirrorReply(.invalidRequest, "the address leads to this cluster, or to one that was started from its backup")
+        }
+        if let known = image.mirrors.link(link.name) {
+            if known.sourceClusterID == link.sourceClusterID { return }
+            throw MirrorReply(.duplicateResource, "the link \(link.name) exists, and has another source")
+        }
+        // Each link would have its own idea of where a group runs.
+        if let other = image.mirrors.links.first(where: { $0.sourceClusterID == link.sourceClusterID }) {
+            throw MirrorReply(.duplicateResource, "the link \(other.name) has that source: add topics with `martlet mirror update \(other.name)`")
+        }
+        guard image.mirrors.links.count < limits.linksMax else {
+            throw MirrorReply(.policyViolation, "a cluster has at most \(limits.linksMax) links")
+        }
+    }
+
+    func create(_ name: String, _ settings: LinkSettings, isDryRun: Bool) throws(MirrorReply) {
+        try Self.validate(name, settings)
+        let client = context.connect(settings, clusterID: nil)
+        func fail(_ reply: MirrorReply) {
+            client.close()
+            admin.respond(reply)
+        }
+        SourceTopics(client: client).list { result in
+            let all: [SourceTopic]
+            do throws(SourceFailure) { all = try result.get() } catch { return fail(MirrorReply(error)) }
+            guard let cluster = client.clusterID else { return fail(MirrorReply(.unsupportedVersion, "the source has no cluster id")) }
+            client.perform(.handOver(cluster: "", topics: [], step: .describe)) { reply in
+                guard reply.code != .brokerNotAvailable else { return fail(reply) }
+                let link = MirrorLink(name: name, sourceClusterID: cluster, isSourceMartlet: reply.code != .unsupportedVersion, settings: settings)
+                let names = Set(LinkFilter(topicsOf: link).select(all.map(\.name)))
+                client.close()
+                add(link, matching: all.filter { names.contains($0.name) }, isDryRun: isDryRun)
+            }
+        }
+    }
+
+    private func add(_ link: MirrorLink, matching: [SourceTopic], isDryRun: Bool) {
+        let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
+        var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
+        for topic in matching {
+            if case .skip(let finding) = plan.verdict(on: topic, in: context.image) { findings.append(finding) } else { topics.append(topic) }
+        }
+        if matching.isEmpty {
+            let remedy = "An expression must match a whole name, as 'orders.*' does, and the link's user needs Describe on the topics"
+            findings.append(MirrorFinding(.warning, "no-topics", "no topic of the source matches yet", remedy: remedy))
+        }
+        let size = "\(Phrase.count(topics.count, "topic")) with \(Phrase.count(topics.reduce(0) { $0 + $1.partitionCount }, "partition"))"
+        admin.decide { image throws(MirrorReply) in
+            try Self.admit(link, to: image, limits: limits)
+            guard let known = image.mirrors.link(link.name) else { return isDryRun ? [] : [.mirror(.setLink(link))] }
+            if known.settings == link.settings { return [] }
+            throw MirrorReply(.duplicateResource, "the link \(link.name) exists: change it with `martlet mirror update \(link.name)`")
+        } then: {
+            var reply = MirrorReply(.none, "\(isDryRun ? "would mirror" : "mirroring") \(size)", topics: topics.map(\.name))
+            func finish(_ findings: [MirrorFinding]) {
+                reply.findings = findings
+                let blocked = findings.count { $0.severity == .blocker }
+                if blocked > 0 { (reply.code, reply.message) = (.policyViolation, "\(reply.message), with \(Phrase.count(blocked, "problem"))") }
+                admin.respond(reply)
+            }
+            guard !isDryRun, let session = admin.host.session(link.name) else { return finish(findings) }
+            session.source.log(.info, "\(admin.principal) has created the link to cluster \(link.sourceClusterID)")
+            session.topicJob.runSoon {
+                session.groupJob.runSoon()
+                finish(matching.isEmpty ? findings : session.topics.findings)
+            }
+        }
+    }
+
+    func update(_ link: MirrorLink, _ changes: LinkUpdate) throws(MirrorReply) {
+        let settings = changes.applied(to: link.settings)
+        try Self.validate(link.name, settings)
+        let isNewAddress = !Set(settings.bootstrap).isSubset(of: link.settings.bootstrap)
+        guard !isNewAddress || changes.security != nil || link.settings.security.settings.isEmpty else {
+            throw MirrorReply(.invalidRequest, "stored credentials are not sent to a new address: add --command-config")
+        }
+        func commit() {
+            admin.decide { image throws(MirrorReply) in
+                guard var current = image.mirrors.link(link.name), current.settings == link.settings else {
+                    throw MirrorReply(.requestTimedOut, "the link was changed meanwhile")
+                }
+                (current.settings, current.addsTopics) = (settings, current.addsTopics || changes.topics != nil)
+                return [.mirror(.setLink(current))]
+            } then: {
+                context.log(.info, link: link.name, "\(admin.principal) has updated the link")
+                let session = admin.host.session(link.name)
+                session?.topicJob.runSoon()
+                session?.accessJob.runSoon()
+                let mirrored = (session?.source.topics ?? []).filter(\.state.phase.followsSource).map(\.name)
+                let kept = Set(mirrored).subtracting(session?.source.link.map { LinkFilter(topicsOf: $0).select(mirrored) } ?? []).sorted()
+                let text = "these topics no longer match, but stay mirrors: \(Phrase.list(kept))"
+                let note = MirrorFinding(.note, "topics-kept", text, remedy: "Promote or delete them")
+                admin.respond(MirrorReply(.none, "updated the link \(link.name)", findings: kept.isEmpty ? [] : [note]))
+            }
+        }
+        guard changes.bootstrap != nil || changes.security != nil else { return commit() }
+        let client = context.connect(settings, clusterID: link.sourceClusterID)
+        client.metadata(topics: []) { result in
+            client.close()
+            if case .failure(let failure) = result { admin.respond(MirrorReply(failure)) } else { commit() }
+        }
+    }
+
+    func delete(_ target: LinkTarget, deletesTopics: Bool, isDryRun: Bool) {
+        let (name, topics) = (target.link.name, target.topics)
+        let mirrors = topics.filter(\.state.phase.followsSource)
+        var findings: [MirrorFinding] = []
+        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ names: [String], _ remedy: String) {
+            if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text): \(Phrase.list(names))", remedy: remedy)) }
+        }
+        if !deletesTopics {
+            add(.blocker, "topics-mirrored", "some topics are still mirrors", mirrors.map(\.name), "Promote them, or add --delete-topics")
+        } else if !context.gateway.cluster.settings[BrokerConfigs.deleteTopicEnable] {
+            add(.blocker, "topics-mirrored", "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
+        }
+        let busy = topics.filter { topic in
+            let state = topic.state
+            return [.yielding, .draining].contains(state.phase) || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
+        }
+        add(.blocker, "topics-busy", "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
+        let returning = topics.filter { $0.state.phase == .writingBack }
+        add(.warning, "write-back-ends", "new records are no longer copied to the source", returning.map(\.name), "")
+        let places = context.image.mirrors.ledger(of: name).groups.sorted { $0.key < $1.key }
+        let (remaining, moved) = (places.filter { $0.value == .remaining }, mirrors.isEmpty ? [] : places.filter { $0.value != .remaining })
+        add(.warning, "group-on-source", "the offsets of some groups are no longer copied", remaining.map(\.key.text), "")
+        let revert = "To copy them to the source, first run `martlet mirror revert \(name)`"
+        add(.warning, "group-moved", "some groups lose the offsets that they have committed here", deletesTopics ? moved.map(\.key.text) : [], revert)
+        let subject = "the link \(name)" + (mirrors.isEmpty || !deletesTopics ? "" : " and \(Phrase.count(mirrors.count, "mirrored topic"))")
+        guard admin.mayProceed("delete \(subject)", of: name, topics: mirrors.map(\.name), findings, isDryRun: isDryRun) else { return }
+        admin.decide { image throws(MirrorReply) in
+            guard LinkedTopic.all(of: name, in: image).map(\.state) == topics.map(\.state) else {
+                throw MirrorReply(.requestTimedOut, "the link was changed meanwhile")
+            }
+            let ended = MirrorChange.setTopics(returning.map { ($0.record.id, $0.state.entering(.promoted)) })
+            return mirrors.map { .deleteTopic(id: $0.record.id) } + [.mirror(ended), .mirror(.deleteLink(name))]
+        } then: {
+            admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: findings))
+        }
+    }
+}
+
+extension LinkUpdate {
+    fileprivate func applied(to old: LinkSettings) -> LinkSettings {
+        var new = old
+        (new.bootstrap, new.security) = (bootstrap ?? old.bootstrap, security ?? old.security)
+        (new.topics, new.excludedTopics) = (topics ?? old.topics, excludedTopics ?? old.excludedTopics)
+        (new.groups, new.excludedGroups) = (groups ?? old.groups, excludedGroups ?? old.excludedGroups)
+        (new.copiesAcls, new.copiesQuotas) = (copiesAcls ?? old.copiesAcls, copiesQuotas ?? old.copiesQuotas)
+        (new.forwardsWrites, new.bytesPerSecond) = (forwardsWrites ?? old.forwardsWrites, bytesPerSecond ?? old.bytesPerSecond)
+        return new
+    }
+}

@@ -1,0 +1,113 @@
+extension LinkStatus {
+    /// Gathers the status from all nodes. It sends nothing to the source, so it is quick when that is down.
+    static func gather(_ session: LinkSession, _ link: MirrorLink, withPartitions: Bool, done: @escaping (LinkStatus) -> Void) {
+        let (source, topics) = (session.source, session.source.topics)
+        source.context.progress(of: topics) { progress in
+            source.surveyGroups(refreshes: false) { groups in
+                var status = LinkStatus(link, topics: topics)
+                let words = LinkFindings(link: link.name, topics: topics, progress: progress)
+                status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
+                (status.groups, status.sourceError) = (groups.groups, session.topics.outage?.reason ?? "")
+                if !status.sourceError.isEmpty {
+                    status.findings = [words.unreachable(status.sourceError)]
+                } else if let failure = groups.failure {
+                    status.findings = [MirrorFinding(.warning, "groups-unknown", "the list of groups may be incomplete: \(failure)")]
+                }
+                let forced = LinkFindings(link: link.name, topics: topics.filter { $0.state.phase == .forced }, progress: progress)
+                status.findings += [
+                    words.leaderless, words.troubles, session.phases.findings, words.lateWrites, forced.losses, words.history,
+                    groups.groups.compactMap(words.finding(about:)), session.topics.findings, session.access.findings,
+                ].joined()
+                if !session.topics.backlog.isEmpty {
+                    status.findings.append(MirrorFinding(.note, "topics-pending", "still creating \(Phrase.list(session.topics.backlog))"))
+                }
+                done(status)
+            }
+        }
+    }
+
+    init(_ link: MirrorLink, topics: [LinkedTopic]) {
+        self.init()
+        let settings = link.settings
+        (name, bootstrap) = (link.name, settings.bootstrap.map(\.description))
+        (sourceClusterID, isSourceMartlet) = (link.sourceClusterID, link.isSourceMartlet)
+        (topicPatterns, excludedTopics) = (settings.topics, settings.excludedTopics)
+        (groupPatterns, excludedGroups) = (settings.groups, settings.excludedGroups)
+        (copiesAcls, copiesQuotas) = (settings.copiesAcls, settings.copiesQuotas)
+        (forwardsWrites, bytesPerSecond) = (settings.forwardsWrites, settings.bytesPerSecond)
+        switch topics.count(where: \.state.phase.acceptsWrites) {
+        case _ where link.isReverting: state = "reverting"
+        case 0: state = "mirroring"
+        case topics.count: state = topics.allSatisfy(\.state.isReversed) ? "reversed" : "promoted"
+        default: state = "partly promoted"
+        }
+    }
+}
+
+extension LinkTopicStatus {
+    init(_ topic: LinkedTopic, _ progress: LinkProgress, withPartitions: Bool) {
+        self.init()
+        let (reports, phase) = (progress.of(topic), topic.state.phase)
+        (name, partitionCount) = (topic.name, Int32(reports.count))
+        state = phase == .copying && reports.contains { $0?.stage == .stopped } ? "stopped" : phase.title
+        let all = reports.enumerated().map { LinkPartitionStatus(Int32($0), $1, phase) }
+        if all.allSatisfy({ $0.lagRecords >= 0 }) {
+            (lagRecords, lagMilliseconds) = (all.reduce(0) { $0 &+ $1.lagRecords }, all.map(\.lagMilliseconds).max() ?? 0)
+        }
+        if withPartitions { partitions = all }
+    }
+}
+
+extension LinkPartitionStatus {
+    fileprivate init(_ index: Int32, _ report: PartitionProgress?, _ phase: MirrorPhase) {
+        self.init()
+        partition = index
+        if !phase.followsSource, phase != .writingBack { (lagRecords, lagMilliseconds) = (0, 0) }
+        guard let report else { return }
+        (endOffset, sourceEndOffset, promotionOffset) = (report.end, report.sourceEnd, report.promotionOffset ?? -1)
+        problem = report.trouble ?? ""
+        if phase.followsSource, report.sourceEnd >= 0, report.stage != .starting {
+            (lagRecords, lagMilliseconds) = (report.lag, report.lagMilliseconds)
+        } else if phase == .writingBack, let written = report.writtenBackOffset {
+            lagRecords = max(0, report.end - written)
+        }
+    }
+}
+
+extension MirrorPhase {
+    var title: String { self == .writingBack ? "writing back" : "\(self)" }
+}
+
+extension PartitionProgress {
+    package init(_ report: MirroredPartitionReport) {
+        self.init()
+        stage =
+            switch report.phase {
+            case .starting: .starting
+            case .copying, .draining, .promoting: .running
+            case .drained: .drained
+            case .promoted: .promoted
+            case .stopped: .stopped
+            }
+        (group, leaderEpoch, serial) = (report.group, report.leaderEpoch, report.version)
+        (end, sourceEnd, lag, lagMilliseconds) = (report.endOffset, report.sourceEndOffset, report.lag, report.lagTime.milliseconds)
+        (trouble, troubleMilliseconds) = (report.trouble, report.troubleAge.milliseconds)
+        (openTransactions, transactionalProducers) = (Int32(clamping: report.openTransactions), Int32(clamping: report.transactionalProducers))
+        (divergedAt, savedFile, promotionOffset) = (report.divergedAt, report.savedFile, report.promotionOffset)
+        (lateRecords, writtenBackOffset) = (report.lateRecords, report.writtenBackOffset)
+        func trace(_ item: MirroredPartitionReport.Transaction) -> TransactionTrace {
+            TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
+        }
+        (aborted, lastCommits) = (report.aborted.map(trace), report.lastCommits.map(trace))
+    }
+
+    /// The part of the original report that shows torn transactions.
+    func transactions(of topic: String, partition: Int32) -> MirroredPartitionReport {
+        func original(_ item: TransactionTrace) -> MirroredPartitionReport.Transaction {
+            .init(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
+        }
+        var report = MirroredPartitionReport(link: "", topic: topic, partition: partition, group: group, leaderEpoch: leaderEpoch)
+        (report.aborted, report.lastCommits) = (aborted.map(original), lastCommits.map(original))
+        return report
+    }
+}

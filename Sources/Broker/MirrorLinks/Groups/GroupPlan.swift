@@ -1,0 +1,174 @@
+/// Notices consumers that commit on the source without being members. Nothing else shows that they run.
+struct CommitWatch {
+    private(set) var last: SourceGroup
+    /// Since when the offsets are known to be unchanged.
+    private(set) var since: Instant
+    /// Whether the last change was made without members.
+    private(set) var hasSeenCommit = false
+
+    init(_ group: SourceGroup, at now: Instant) { (last, since) = (group, now) }
+
+    mutating func observe(_ group: SourceGroup, at now: Instant) {
+        // Offsets that only disappear have expired.
+        if group.offsets.contains(where: { last.offsets[$0.key] != $0.value }) {
+            let hadMembers = last.isRunning || group.isRunning || last.hasProtocol != group.hasProtocol
+            (since, hasSeenCommit) = (now, !hadMembers)
+        }
+        last = group
+    }
+}
+
+/// What is known of one group on both sides of a link.
+struct GroupFacts {
+    var name: String
+    var link: MirrorLink
+    var image: MetadataImage
+    var watch: CommitWatch
+    /// When the source was asked.
+    var now: Instant
+    var quiet: Duration
+    var hasLocalMembers = false
+    /// Whether something has recently committed here without being a member.
+    var commitsLocally = false
+    var local: CopiedOffsets = [:]
+    /// The local offsets that are stored again although they are unchanged.
+    var renewed: Set<GroupPartition> = []
+
+    var source: SourceGroup { watch.last }
+
+    func topic(_ name: String) -> LinkedTopic? {
+        guard let record = image.topics[name], let state = image.mirrors[record.id], state.link == link.name else { return nil }
+        return LinkedTopic(record: record, state: state)
+    }
+
+    /// Whether the source's offsets count for this topic.
+    func isHeld(_ name: String) -> Bool { image.topics[name].flatMap { image.mirrors.link(holding: self.name, in: $0.id) }?.name == link.name }
+
+    func raftGroup(_ key: GroupPartition) -> RaftGroupID? { image.partition(key.topic, key.partition)?.group }
+
+    /// The partitions whose progress a ``GroupPlan`` needs.
+    func partitionsToCheck(isArrival: Bool) -> [RaftGroupID] {
+        let incoming = source.offsets.filter { isHeld($0.key.topic) && needsCheck($0.key, isArrival: isArrival) }.map(\.key)
+        let outgoing = link.isReverting ? local.keys.filter { topic($0.topic)?.state.phase == .writingBack } : []
+        return (incoming + outgoing).compactMap(raftGroup)
+    }
+
+    func needsCheck(_ key: GroupPartition, isArrival: Bool) -> Bool { isArrival || local[key] != source.offsets[key] || renewed.contains(key) }
+}
+
+/// Decides which offsets of a group are copied, in which direction, and whether the group may start here.
+struct GroupPlan {
+    private(set) var imports: CopiedOffsets = [:]
+    private(set) var exports: CopiedOffsets = [:]
+    /// Why the group may not start here once ``imports`` are stored; nil if it may.
+    private(set) var obstacle: String?
+    /// Whether the group belongs to the source again once ``exports`` are committed.
+    private(set) var returns = false
+    private(set) var status = LinkGroupStatus()
+    private let facts: GroupFacts
+
+    init(_ facts: GroupFacts, progress: LinkProgress, isArrival: Bool) {
+        self.facts = facts
+        let source = facts.source
+        let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic))
+        (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
+        status.topics = names.filter { facts.topic($0) != nil }.sorted()
+        for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
+            planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
+        }
+        obstacle = activity ?? obstacle
+        (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
+        let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
+        if place != nil && place != .remaining { judgeMoved() } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
+            (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")
+        }
+        if facts.link.isReverting { planReturn(progress) }
+    }
+
+    private static func inOrder(_ offsets: CopiedOffsets) -> [(key: GroupPartition, value: CopiedOffset)] {
+        offsets.sorted { ($0.key.topic, $0.key.partition) < ($1.key.topic, $1.key.partition) }
+    }
+
+    private var isQuiet: Bool { facts.now - facts.watch.since >= facts.quiet }
+    private var isCommitting: Bool { facts.watch.hasSeenCommit && !isQuiet }
+
+    /// Why the source's offsets may still change.
+    private var activity: String? {
+        let source = facts.source
+        if source.isRunning {
+            return source.members.isEmpty
+                ? "it is rebalancing on the source" : "it has \(Phrase.count(source.members.count, "member")) on the source: \(Phrase.list(source.members))"
+        }
+        if let key = source.unsettled.first(where: { facts.isHeld($0.topic) }) {
+            return "its offset in \(key.topic)-\(key.partition) is not stable on the source, usually because of an open transaction"
+        }
+        guard !isQuiet, isCommitting || !source.hasProtocol, source.offsets.keys.contains(where: { facts.isHeld($0.topic) }) else { return nil }
+        return "it commits on the source without members, and counts as stopped after \(facts.quiet.milliseconds) ms without a commit"
+    }
+
+    private mutating func planImport(_ value: CopiedOffset, to key: GroupPartition, _ report: PartitionProgress?) {
+        guard let state = facts.topic(key.topic)?.state else { return }
+        let (place, current) = ("\(key.topic)-\(key.partition)", facts.local[key])
+        var value = value
+        if state.phase.followsSource {
+            guard let report, report.stage != .starting, report.stage != .stopped, report.serial >= state.mirroredSince else {
+                obstacle = obstacle ?? "\(place) is not being copied"
+                return
+            }
+            // The source itself may lack the offset, since a client can commit any number.
+            let hasAll = isQuiet && report.lag == 0 && report.trouble == nil && report.lagMilliseconds < facts.quiet.milliseconds / 2
+            if value.offset > report.end, !hasAll {
+                obstacle = obstacle ?? "\(place) is copied up to offset \(report.end), and the group is at \(value.offset)"
+                // The report may be older than the one with which the current offset was stored.
+                value.offset = max(report.end, min(current?.offset ?? 0, value.offset))
+            }
+        } else if facts.raftGroup(key) == nil {
+            return
+        } else if !state.isReversed {
+            guard let end = report?.writtenBackOffset ?? report?.promotionOffset else {
+                obstacle = obstacle ?? "\(place) has not completed its promotion"
+                return
+            }
+            // Past that offset the clusters have different records.
+            value.offset = min(value.offset, end)
+        }
+        // The group may have read the topic here before it was held for another one.
+        if state.groupRule == .remaining, let current, current.offset > value.offset { return }
+        if value != current || facts.renewed.contains(key) { imports[key] = value }
+    }
+
+    private mutating func judgeMoved() {
+        let topics = status.topics.compactMap(facts.topic)
+        // A link in the other direction, or going back, writes this cluster's offsets to the source. Those are never ahead.
+        let isEchoed = facts.link.isReverting || topics.contains { $0.state.mirroredSince > 1 || $0.state.isReversed }
+        let isAhead = facts.source.offsets.contains { key, value in facts.local[key].map { value.offset > $0.offset } ?? false }
+        (status.state, status.detail) = (.moved, "")
+        guard facts.source.isRunning || (isCommitting && (isAhead || !isEchoed)) else { return }
+        let runsHere = facts.hasLocalMembers || facts.commitsLocally
+        status.state = runsHere ? .onBothSides : .onSource
+        // After a promotion, a consumer on the source is a forgotten one, and must not take the group back.
+        returns = !runsHere && !topics.isEmpty && topics.allSatisfy { $0.state.phase.followsSource }
+    }
+
+    private mutating func planReturn(_ progress: LinkProgress) {
+        obstacle = "the link is going back to the source"
+        guard status.state == .moved || status.state == .idle else { return }
+        var reason = facts.hasLocalMembers ? "it has members here" : facts.commitsLocally ? "it has recently committed here" : nil
+        var hasOwnOffsets = false
+        for (key, var value) in Self.inOrder(facts.local) where !facts.isHeld(key.topic) {
+            guard let phase = facts.topic(key.topic)?.state.phase, phase.followsSource || phase == .writingBack else { continue }
+            hasOwnOffsets = true
+            if phase == .writingBack {
+                let end = facts.raftGroup(key).flatMap { progress[$0] }.flatMap { $0.writtenBackOffset ?? $0.promotionOffset } ?? -1
+                if value.offset > end { reason = reason ?? "the source lacks records of \(key.topic)-\(key.partition) that it has read" }
+                value.offset = min(value.offset, end)
+            }
+            let known = facts.source.offsets[key]
+            // A lower offset may be an old one of a group that has since run on the source.
+            if value != known, value.offset >= (facts.hasLocalMembers ? 0 : known?.offset ?? 0) { exports[key] = value }
+        }
+        guard hasOwnOffsets || status.state == .moved else { return }
+        returns = reason == nil && status.state == .moved
+        (status.state, status.detail) = (reason == nil ? .idle : .returning, reason ?? "")
+    }
+}

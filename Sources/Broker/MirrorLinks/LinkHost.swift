@@ -1,0 +1,110 @@
+/// Runs a node's part of all links. Confined to the home core. It exists only once the node needs it, and runs on timers.
+package final class LinkHost {
+    let context: LinkContext
+    private let problems: NodeProblems
+    private var sessions: [String: LinkSession] = [:]
+
+    package init(_ gateway: GatewayCore, connector: any SourceConnector, problems: NodeProblems) {
+        (context, self.problems) = (LinkContext(gateway: gateway, connector: connector), problems)
+    }
+
+    /// Call it when the links, their topics or the controller have changed.
+    package func metadataChanged() {
+        for name in Set(sessions.keys).union(context.image.mirrors.links.map(\.name)).sorted() { session(name)?.phaseJob.runSoon() }
+    }
+
+    package func perform(_ call: MirrorAdminCall, respond: @escaping (MirrorReply) -> Void) {
+        LinkAdmin(host: self, principal: call.principal, respond: respond).perform(call.operation)
+    }
+
+    package func admit(_ call: GroupArrivalCall, respond: @escaping (Bool) -> Void) {
+        guard let session = session(call.link) else { return respond(false) }
+        session.groups.admit(call.group, moves: call.moves, respond: respond)
+    }
+
+    package func describe(_ call: LinkGroupsCall, respond: @escaping (LinkGroups) -> Void) {
+        guard let session = session(call.link) else { return respond(LinkGroups()) }
+        guard call.refreshes else { return respond(session.groups.report) }
+        session.groups.examinesAll = true
+        session.groupJob.runSoon { respond(session.groups.report) }
+    }
+
+    /// Starts, restarts or ends the link's session, as the metadata says.
+    func session(_ name: String) -> LinkSession? {
+        let link = context.image.mirrors.link(name)
+        if let known = sessions[name], let link, known.source.isConnection(for: link) { return known }
+        let old = sessions[name]
+        sessions[name] = link.map { LinkSession($0, context, problems: problems) }
+        old?.stop()
+        return sessions[name]
+    }
+}
+
+/// A link's connections to its source, with what all its jobs need.
+struct LinkSource {
+    let name: String
+    let context: LinkContext
+    let client: SourceClient
+
+    /// Nil once the link is deleted.
+    var link: MirrorLink? { context.image.mirrors.link(name) }
+    var topics: [LinkedTopic] { LinkedTopic.all(of: name, in: context.image) }
+
+    func log(_ level: LogLevel, _ text: String) { context.log(level, link: name, text) }
+
+    func isConnection(for link: MirrorLink) -> Bool {
+        let options = client.options
+        return (options.bootstrap, options.security, options.clusterID)
+            == (link.settings.bootstrap, link.settings.security, link.sourceClusterID)
+    }
+
+    /// The groups of all nodes. Its `failure` is nil only if no group is missing.
+    func surveyGroups(refreshes: Bool, done: @escaping (LinkGroups) -> Void) {
+        let timeout = refreshes ? context.limits.operationWaitMax / 2 : context.limits.requestTimeout
+        context.askAll(LinkGroupsCall(link: name, refreshes: refreshes), timeout: timeout) { parts in
+            var seen: Set<Name> = []
+            var all = LinkGroups(remaining: parts.flatMap(\.remaining), failure: parts.compactMap(\.failure).first)
+            all.groups = parts.flatMap(\.groups).filter { seen.insert(Name($0.name)).inserted }.sorted { Name($0.name) < Name($1.name) }
+            if all.failure == nil, !Set(parts.flatMap(\.shards)).isSuperset(of: context.image.shards?.groups ?? []) {
+                all.failure = "some group coordinators have not reported"
+            }
+            done(all)
+        }
+    }
+}
+
+/// The jobs of one link on one node. Every node copies the offsets of the groups that it coordinates. Only the controller runs the rest.
+final class LinkSession {
+    let source: LinkSource
+    let topics: TopicFollower
+    let access: AccessFollower
+    let groups: GroupFollower
+    let phases: PhaseDriver
+    let topicJob: RecurringJob
+    let accessJob: RecurringJob
+    let groupJob: RecurringJob
+    let phaseJob: RecurringJob
+    let aftercareJob: RecurringJob
+    private let health: LinkHealth
+    private let healthJob: RecurringJob
+
+    init(_ link: MirrorLink, _ context: LinkContext, problems: NodeProblems) {
+        source = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: link.sourceClusterID))
+        (topics, access, groups) = (TopicFollower(source), AccessFollower(source), GroupFollower(source))
+        topicJob = RecurringJob(context, round: topics.round)
+        accessJob = RecurringJob(context, round: access.round)
+        groupJob = RecurringJob(context, round: groups.round)
+        aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source).round)
+        phases = PhaseDriver(source, aftercare: aftercareJob)
+        phaseJob = RecurringJob(context, round: phases.round)
+        health = LinkHealth(source, topics: topics, access: access, groups: groups, phases: phases, problems: problems)
+        healthJob = RecurringJob(context, round: health.round)
+    }
+
+    func stop() {
+        groups.stop()
+        health.stop()
+        for job in [topicJob, accessJob, groupJob, phaseJob, aftercareJob, healthJob] { job.stop() }
+        source.client.close()
+    }
+}

@@ -1,0 +1,202 @@
+/// Reads the topics of a source.
+struct SourceTopics {
+    let client: SourceClient
+
+    /// All topics but the internal ones, in order of name. One that the source cannot describe has no partitions.
+    func list(done: @escaping (Result<[SourceTopic], SourceFailure>) -> Void) {
+        client.metadata(topics: nil) { result in
+            done(
+                result.map { response in
+                    response.topics.compactMap { topic -> SourceTopic? in
+                        guard let name = topic.name, !topic.isInternal, !TopicName.isInternal(name) else { return nil }
+                        return SourceTopic(name: name, id: topic.topicId, partitionCount: topic.partitions.count)
+                    }.sorted { $0.name < $1.name }
+                })
+        }
+    }
+
+    /// - Parameter done: gets the topics, and a finding for each one whose settings the source withholds.
+    func addSettings(
+        to topics: [SourceTopic], done: @escaping (Result<([SourceTopic], [String: [MirrorFinding]]), SourceFailure>) -> Void
+    ) {
+        guard !topics.isEmpty else { return done(.success(([], [:]))) }
+        var request = DescribeConfigsRequest()
+        request.resources = topics.map { topic in .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, topic.name, nil) } }
+        client.sendToAny(request, versions: 1...4) { result in
+            done(
+                result.map { response in
+                    let results = Dictionary(response.results.map { ($0.resourceName, $0) }) { first, _ in first }
+                    var (topics, findings) = (topics, [String: [MirrorFinding]]())
+                    for (index, topic) in topics.enumerated() {
+                        guard let found = results[topic.name], found.errorCode != .unknownTopicOrPartition else { continue }
+                        guard found.errorCode.isNone else {
+                            let text = "the settings of topic \(topic.name) cannot be read: the source responds with \(found.errorCode)"
+                            let remedy = "On the source, allow the link's user Read and DescribeConfigs on the topic"
+                            findings[topic.name] = [MirrorFinding(.blocker, "topic-denied", text, remedy: remedy)]
+                            continue
+                        }
+                        topics[index].settings = found.configs.compactMap { config in
+                            // 1 is DYNAMIC_TOPIC_CONFIG, and 5 is DEFAULT_CONFIG.
+                            let origin: SourceTopic.Setting.Origin = config.configSource == 1 ? .topic : config.configSource == 5 ? .builtIn : .broker
+                            return config.value.map { SourceTopic.Setting(name: config.name, value: $0, origin: origin) }
+                        }
+                    }
+                    return (topics, findings)
+                })
+        }
+    }
+}
+
+extension TopicPlan {
+    init(link: String, _ context: LinkContext) {
+        let node = context.node
+        self.init(
+            link: link, node: node.id, staticConfigs: node.staticConfigs, limits: node.limits.metadata,
+            hasArchive: node.environment.archive != nil, offline: context.gateway.cluster.offlineNodes)
+    }
+}
+
+/// On the controller, creates the mirrors of the source's topics, and keeps their partitions and settings up to date.
+final class TopicFollower {
+    /// A round reads the settings of this many mirrored topics, in turn.
+    private static let settingsPerRound = 200
+
+    /// Nil while the source responds, and while no topic needs it.
+    private(set) var outage: (reason: String, since: Instant)?
+    /// The topics that match and are not created yet.
+    private(set) var backlog: [String] = []
+    /// The topics whose settings the next round reads in any case.
+    var urgent: Set<String> = []
+    private let source: LinkSource
+    private var skipped: [String: [MirrorFinding]] = [:]
+    private var decided: [String: [MirrorFinding]] = [:]
+    private var cursor = ""
+
+    init(_ source: LinkSource) { self.source = source }
+
+    private var context: LinkContext { source.context }
+
+    var findings: [MirrorFinding] { Set(skipped.keys).union(decided.keys).sorted().flatMap(findings(of:)) }
+
+    func findings(of topic: String) -> [MirrorFinding] { skipped[topic] ?? decided[topic] ?? [] }
+
+    func round(done: @escaping (Duration) -> Void) {
+        guard context.isController, let link = source.link else {
+            (outage, skipped, decided, backlog) = (nil, [:], [:], [])
+            return done(context.limits.topicInterval)
+        }
+        let finish = { [self] (failure: String?) in
+            let isNeeded = failure != nil && (link.addsTopics || source.topics.contains { !$0.state.phase.acceptsWrites })
+            if let failure, isNeeded, outage == nil { source.log(.warning, "the source is unavailable: \(failure)") }
+            outage = isNeeded ? failure.map { ($0, outage?.since ?? context.now) } : nil
+            done(context.limits.topicInterval)
+        }
+        SourceTopics(client: source.client).list { [self] result in
+            switch result {
+            case .failure(let failure): finish("\(failure)")
+            case .success(let all):
+                let (new, changed) = classify(all, link)
+                withoutOwnMirrors(new, link) { [self] new in
+                    backlog = new.map(\.name)
+                    apply((new + changed)[...], done: finish)
+                }
+            }
+        }
+    }
+
+    private func classify(_ all: [SourceTopic], _ link: MirrorLink) -> (new: [SourceTopic], changed: [SourceTopic]) {
+        let (image, plan) = (context.image, TopicPlan(link: source.name, context))
+        let mirrored = Set(source.topics.filter(\.state.phase.followsSource).map(\.name))
+        let matching = Set(LinkFilter(topicsOf: link).select(all.map(\.name).filter { !mirrored.contains($0) }))
+        var (new, followed) = ([SourceTopic](), [SourceTopic]())
+        skipped = [:]
+        for topic in all where topic.partitionCount > 0 && (mirrored.contains(topic.name) || matching.contains(topic.name)) {
+            switch plan.verdict(on: topic, in: image) {
+            case .create: new.append(topic)
+            case .follow: followed.append(topic)
+            case .skip(let finding): skipped[topic.name] = [finding]
+            case .ignore: break
+            }
+        }
+        for name in mirrored.subtracting(all.map(\.name)) {
+            let text = "topic \(name) is deleted on the source, or hidden from the link's user"
+            let remedy = "Delete it here too, or keep it with `martlet mirror promote \(link.name) --force --topics \(name)`"
+            skipped[name] = [MirrorFinding(.warning, "topic-missing", text, remedy: remedy)]
+        }
+        let current = Set((new + followed).map(\.name))
+        decided = decided.filter { current.contains($0.key) }
+        let turn = followed.lazy.map(\.name).drop { [cursor] in $0 <= cursor }.prefix(Self.settingsPerRound)
+        let due = exchange(&urgent, with: []).union(turn)
+        cursor = turn.last == followed.last?.name ? "" : turn.last ?? ""
+        return (new, followed.filter { due.contains($0.name) || $0.partitionCount > image.topics[$0.name]?.partitions.count ?? 0 })
+    }
+
+    /// A topic that was deleted here can survive as a mirror in the source. Mirroring that would forward writes in a circle.
+    private func withoutOwnMirrors(_ topics: [SourceTopic], _ link: MirrorLink, done: @escaping ([SourceTopic]) -> Void) {
+        guard link.isSourceMartlet, !topics.isEmpty else { return done(topics) }
+        let asked = topics.map { topic in
+            var handover = TopicHandover()
+            handover.sourceID = topic.id
+            return handover
+        }
+        source.client.perform(.handOver(cluster: "\(context.image.clusterID)", topics: asked, step: .describe)) { reply in
+            // A user who may not describe the source cannot have set up a reversal there either.
+            guard [.none, .clusterAuthorizationFailed, .unsupportedVersion].contains(reply.code) else { return done([]) }
+            let circular = Set(reply.handovers.filter { !$0.phase.acceptsWrites }.map(\.id))
+            done(topics.filter { !circular.contains($0.id) })
+        }
+    }
+
+    private func apply(_ topics: ArraySlice<SourceTopic>, done: @escaping (String?) -> Void) {
+        let image = context.image
+        var batch = topics.batch(of: context.limits.batchPartitions) { image.topics[$0.name] == nil ? $0.partitionCount : 1 }
+        guard !batch.isEmpty else {
+            backlog = []
+            return done(nil)
+        }
+        let new = batch.map(\.name).filter { image.topics[$0] == nil }
+        for index in batch.indices where image.topics[batch[index].name] == nil {
+            batch[index].spareID = context.gateway.topicCreator.newTopicID()
+        }
+        SourceTopics(client: source.client).addSettings(to: batch) { [self] result in
+            switch result {
+            case .failure(let failure): done("\(failure)")
+            case .success(let (described, withheld)):
+                let (plan, cluster) = (TopicPlan(link: source.name, context), source.client.options.clusterID)
+                context.decide { image in
+                    plan.decide(image.mirrors.link(plan.link)?.sourceClusterID == cluster ? described : [], in: image)
+                } done: { [self] result in
+                    switch result {
+                    case .success(let findings): decided.merge(findings.merging(withheld, uniquingKeysWith: +)) { $1 }
+                    case .failure(let error):
+                        guard error.code != .notController else { return done(nil) }
+                        for name in new {
+                            let text = "topic \(name) is not copied: \(error.message)"
+                            decided[name] = [MirrorFinding(.blocker, "topic-rejected", text, remedy: "Free some disk space")]
+                        }
+                    }
+                    let created = new.compactMap { context.image.topics[$0] }
+                    if !created.isEmpty { source.log(.info, "mirrors \(Phrase.list(created.map(\.name)))") }
+                    backlog.removeFirst(min(backlog.count, described.count))
+                    // Waiting for the elections keeps a large source from starting all of them at once.
+                    context.gateway.leaderWaits.whenLed(created.flatMap { $0.partitions.map(\.group) }, within: context.limits.requestTimeout) {
+                        [self] in apply(topics.dropFirst(described.count), done: done)
+                    }
+                }
+            }
+        }
+    }
+}
+
+extension Collection {
+    /// The first elements whose weights add up to at most `limit`, but at least one.
+    func batch(of limit: Int, weight: (Element) -> Int) -> [Element] {
+        var (taken, total) = ([Element](), 0)
+        for element in self {
+            total += weight(element)
+            if total > limit, !taken.isEmpty { break }
+            taken.append(element)
+        }
+        return taken
+    }
+}
