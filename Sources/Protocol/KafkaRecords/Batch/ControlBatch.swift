@@ -42,11 +42,11 @@ extension RecordBatch {
         return try builder.finish()
     }
 
-    /// The batch's marker, or nil if it is not a control batch.
+    /// The batch's marker, or nil if it is not a control batch, or if Kafka's compaction has left it empty.
     ///
     /// - Throws: `.invalid` if its record is not a marker, and as ``forEachRecord(limit:_:)``.
     public func controlMarker() throws(RecordsError) -> ControlMarker? {
-        guard header.isControl else { return nil }
+        guard header.isControl, header.recordCount > 0 else { return nil }
         var marker: ControlMarker?
         // A marker is never compressed, and is far smaller than this limit.
         try forEachRecord(limit: 4096) { record in

@@ -15,7 +15,7 @@ package final class EmbeddedEngine: StorageEngine {
     private var sorted: [Partition]?
 
     private let archiverType: any PartitionArchiving.Type
-    private let shareObserver = ShareObserver()
+    private let observer = PartitionObserver()
 
     /// - Parameter archiver: the implementation of tiered storage.
     package init(archiver: any PartitionArchiving.Type) { archiverType = archiver }
@@ -27,7 +27,7 @@ package final class EmbeddedEngine: StorageEngine {
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
         partition.archiverType = archiverType
-        partition.state.shareObserver = shareObserver
+        partition.state.observer = observer
         partition.state.countShareBytes()
         (partitions[partition.group], sorted) = (partition, nil)
     }
@@ -128,11 +128,14 @@ package final class EmbeddedEngine: StorageEngine {
         return PartitionShares(partition: state, engine: self, leaderEpoch: leadership.epoch)
     }
 
-    package func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) { shareObserver.roleChanged = observer }
+    package func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) { self.observer.shareRoleChanged = observer }
+
+    /// Calls `observer` whenever a partition that is or was a mirror has changed its role or was removed.
+    package func observeMirrorRoles(_ observer: @escaping (RaftGroupID) -> Void) { self.observer.mirrorRoleChanged = observer }
 
     package func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void) {
-        shareObserver.followerBytesChanged = observer
-        observer(shareObserver.followerBytes)
+        self.observer.followerBytesChanged = observer
+        observer(self.observer.followerBytes)
     }
 
     package func usage(of group: RaftGroupID) -> PartitionUsage? {

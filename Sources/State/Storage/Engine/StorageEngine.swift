@@ -82,7 +82,7 @@ package struct AppendBatch: Sendable {
 package struct AppendOutcome: Equatable, Sendable {
     package var baseOffset: Int64
     package var logStart: Int64
-    /// Set only for a duplicate batch: the largest timestamp of the original batch.
+    /// For a duplicate batch, the largest timestamp of the original batch. For a mirror, the source's log append time.
     package var originalTimestamp: Int64?
 
     package init(baseOffset: Int64, logStart: Int64, originalTimestamp: Int64? = nil) {

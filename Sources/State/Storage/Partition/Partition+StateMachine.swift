@@ -19,7 +19,8 @@ extension Partition: StateMachine {
                 // A leader's first entry: every replica begins the epoch at the same offset.
                 guard entry.kind == .empty else { continue }
                 guard flush(&batches, upTo: position, &applied) else { return applied }
-                state.log.beginEpoch(entry.term.leaderEpoch)
+                // A mirror has only its source's epochs.
+if !state.image.mirror.isActive { state.log.beginEpoch(entry.term.leaderEpoch) }
                 // The entry counts as applied even if the batches after it find the disk full.
                 applied = position + 1
                 continue
@@ -42,7 +43,8 @@ extension Partition: StateMachine {
         }
         guard flush(&batches, upTo: entries.count, &applied) else { return applied }
         state.waiters.wake(below: state.highWatermark, stable: state.lastStableOffset)
-        if state.isLeading {
+        if let leadership = state.leadership {
+leadership.mirror?.entriesApplied()
             retention.proposeRollIfDue()
             if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
         }
@@ -72,6 +74,7 @@ extension Partition: StateMachine {
         case .archive(let command): return command.replay(entry, in: state)
         case .publishing(let command): command.replay(in: state)
         case .shares(let command): command.replay(in: state)
+case .mirror(let command): command.replay(entry, in: state)
         }
         return true
     }
@@ -93,7 +96,7 @@ extension Partition: StateMachine {
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }
         state.waiters.wakeAll()
-        if !state.image.shares.isEmpty { state.shareObserver?.roleChanged(group) }
+        announceRole()
     }
 
     private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
@@ -109,7 +112,12 @@ extension Partition: StateMachine {
         state.log.stopCleaning()
         state.changeRole(to: .removed)
         state.waiters.wakeAll()
-        if !state.image.shares.isEmpty { state.shareObserver?.roleChanged(group) }
+        announceRole()
+}
+
+private func announceRole() {
+if !state.image.shares.isEmpty { state.observer?.shareRoleChanged(group) }
+if state.isMirror || state.image.mirror.progress != nil { state.observer?.mirrorRoleChanged(group) }
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {

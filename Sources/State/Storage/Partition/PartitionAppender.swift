@@ -21,6 +21,7 @@ struct PartitionAppender {
     /// See ``StorageEngine/isBusy(for:in:)``.
     func isBusy(for batch: AppendBatch) -> Bool {
         guard let leadership = partition.leadership else { return false }
+if partition.isMirror { return leadership.mirror?.holds(batch) ?? false }
         // Batches leave some room for transaction markers and commands.
         let bytes = max(batch.bytes.readableBytes, leadership.appends.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
         switch partition.replica.obstacle(toProposing: bytes) {
@@ -35,6 +36,10 @@ struct PartitionAppender {
     func append(_ batch: AppendBatch, done: @escaping Completion) {
         do throws(StorageError) {
             let leadership = try partition.requireLeadership(currentLeaderEpoch: batch.currentLeaderEpoch)
+if partition.isMirror {
+guard let mirror = leadership.mirror else { throw .overloaded }
+return mirror.forward(batch, done: done)
+}
             switch try producers.validate(batch, leadership) {
             case .append: try propose(batch, leadership, done)
             case .duplicate(let original): respondToRetry(of: original, leadership, done)
@@ -146,6 +151,13 @@ struct PendingAppends {
     mutating func addMarker(at index: LogIndex, _: MarkerWriter.WriteKey, done: @escaping PartitionAppender.Completion) {
         add(recordCount: 1, at: index, done: done)
     }
+
+mutating func addMirrored(_ header: RecordBatchHeader, at index: LogIndex, _: PartitionMirror.WriteKey) {
+inFlight.append(InFlight(index: index, baseOffset: header.baseOffset, done: []))
+nextOffset = header.nextOffset
+}
+
+mutating func skip(to offset: Int64, _: PartitionMirror.WriteKey) { nextOffset = max(nextOffset, offset) }
 
     mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { nextOffset = end }
 

@@ -15,6 +15,7 @@ enum PartitionEntry: Equatable, Sendable {
     case archive(ArchivingCommand)
     case publishing(PublishingCommand)
     indirect case shares(ShareCommand)
+indirect case mirror(MirrorCommand)
 
     /// The batch that the entry appends to the log, if any.
     var batch: ByteBuffer? {
@@ -38,6 +39,7 @@ enum PartitionEntry: Equatable, Sendable {
         case .archive(let command): command.frame.encoded
         case .publishing(let command): command.frame.encoded
         case .shares(let command): command.frame.encoded
+case .mirror(let command): command.frame.encoded
         }
     }
 
@@ -62,6 +64,7 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = ArchivingCommand(frame) { return .archive(command) }
         if let command = PublishingCommand(frame) { return .publishing(command) }
         if let command = ShareCommand(frame) { return .shares(command) }
+if let command = MirrorCommand(frame) { return .mirror(command) }
         return nil
     }
 }

@@ -15,6 +15,7 @@ package struct PartitionImage: Hashable, Sendable {
     var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
     var shares = DeliveryTable()
+var mirror = MirrorSection()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
     /// cluster's level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
@@ -43,6 +44,7 @@ package struct PartitionImage: Hashable, Sendable {
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
         producers.endTransaction(of: marker, serial: serial)
+if commits { mirror.noteCommit(marker) }
         requireFeatureLevel(FeatureLevel.transactions)
     }
 
@@ -58,13 +60,14 @@ package struct PartitionImage: Hashable, Sendable {
 extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
-        FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups)
+        FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups, FeatureLevel.mirrors)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     package func encoded(at level: FeatureLevel) -> ByteBuffer {
-        // A partition without share groups keeps the format without their section.
-        let level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
+        // A partition without share groups or a mirror keeps the format without their section.
+        var level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
+if mirror.progress != nil { level = FeatureLevel.mirrors }
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
@@ -73,6 +76,7 @@ extension PartitionImage {
         archive.encode(into: &buffer, at: level)
         publishing.encode(into: &buffer, at: level)
         if level >= FeatureLevel.shareGroups { shares.encode(into: &buffer) }
+mirror.encode(into: &buffer)
         return buffer
     }
 
@@ -86,6 +90,7 @@ extension PartitionImage {
             let archive = PartitionArchive(reading: &bytes, at: level),
             let publishing = PublishingProgress(reading: &bytes, at: level),
             let shares = level >= FeatureLevel.shareGroups ? DeliveryTable(reading: &bytes) : DeliveryTable(),
+let mirror = level >= FeatureLevel.mirrors ? MirrorSection(reading: &bytes) : MirrorSection(),
             bytes.readableBytes == 0
         else { return nil }
         featureLevel = level
@@ -96,5 +101,6 @@ extension PartitionImage {
         self.archive = archive
         self.publishing = publishing
         self.shares = shares
+self.mirror = mirror
     }
 }

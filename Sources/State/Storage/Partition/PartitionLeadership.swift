@@ -28,7 +28,7 @@ enum PartitionRole {
 final class PartitionLeadership {
     let epoch: Int32
     /// When this node took over from another leader; nil if it is the partition's first leader.
-    private let tookOver: Instant?
+    private(set) var tookOver: Instant?
     var appends: PendingAppends
     var commands = PendingCommands()
     var producers: PartitionProducers.LeaderState
@@ -38,6 +38,8 @@ final class PartitionLeadership {
     let inheritedEnd: Int64
     /// nil until the partition uses tiered storage. The ``Partition`` owns it.
     private(set) weak var archiver: (any PartitionArchiving)?
+/// nil unless the topic has a link.
+var mirror: (any MirrorLeading)?
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)
@@ -52,6 +54,9 @@ final class PartitionLeadership {
     }
 
     func setArchiver(_ archiver: (any PartitionArchiving)?, _: Partition.WriteKey) { self.archiver = archiver }
+
+/// This node was also the previous leader, so no batch has gone to another node in between.
+func resume(after previous: PartitionLeadership) { tookOver = previous.tookOver }
 
     func failProposals(with error: StorageError) {
         for batch in appends.inFlight { for done in batch.done { done(.failure(error)) } }

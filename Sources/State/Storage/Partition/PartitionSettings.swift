@@ -31,6 +31,8 @@ package struct PartitionSettings: Hashable, Sendable {
     package var objects = Objects.own
     /// Set if the topic was restored under another name than ``place`` has.
     package var newName: String?
+/// The metadata's version when the topic last became a mirror; 0 if it has no link.
+package var mirroredSince: UInt64 = 0
 
     package var topicName: String { newName ?? place.topic }
 

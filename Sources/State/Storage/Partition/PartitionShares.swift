@@ -17,7 +17,7 @@ package struct PartitionShares {
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
     /// The records below this offset are only in tiered storage.
     package var localStart: Int64 { partition.log.startOffset }
-    package var mayHaveGaps: Bool { partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart }
+    package var mayHaveGaps: Bool { partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil }
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 
     /// - Parameter maySearch: if false, the lookup never blocks, and may give an approximate time.
@@ -75,9 +75,10 @@ struct ShareCommand: PartitionCommand {
     }
 }
 
-/// Passes on the role changes of a core's partitions that have share groups, and the size of the followers' delivery state.
-final class ShareObserver {
-    var roleChanged: (RaftGroupID) -> Void = { _ in }
+/// Passes on the role changes of a core's partitions that have share groups or mirrors, and the size of the followers' delivery state.
+final class PartitionObserver {
+    var shareRoleChanged: (RaftGroupID) -> Void = { _ in }
+    var mirrorRoleChanged: (RaftGroupID) -> Void = { _ in }
     var followerBytesChanged: (Int) -> Void = { _ in }
     var followerBytes = 0 {
         didSet { followerBytesChanged(followerBytes - oldValue) }

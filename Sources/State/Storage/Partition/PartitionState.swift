@@ -32,7 +32,7 @@ final class PartitionState {
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Set by the engine.
-    var shareObserver: ShareObserver?
+    var observer: PartitionObserver?
     private var countedShareBytes = 0
     /// Unowned, because the replica owns the partition.
     unowned var replica: Replica!
@@ -79,6 +79,11 @@ final class PartitionState {
         _modify { yield &image.shares }
     }
 
+subscript(mirror _: MirrorCommand.WriteKey) -> MirrorSection {
+get { image.mirror }
+_modify { yield &image.mirror }
+}
+
     subscript(publishing _: PublishingCommand.WriteKey) -> PublishingProgress {
         get { image.publishing }
         _modify { yield &image.publishing }
@@ -118,8 +123,8 @@ final class PartitionState {
     func countShareBytes(change: Int? = nil) {
         var bytes = 0
         if !isLeading, !isRemoved { bytes = change.map { countedShareBytes + $0 } ?? image.shares.byteCount }
-        guard bytes != countedShareBytes, let shareObserver else { return }
-        shareObserver.followerBytes += bytes - countedShareBytes
+        guard bytes != countedShareBytes, let observer else { return }
+        observer.followerBytes += bytes - countedShareBytes
         countedShareBytes = bytes
     }
 
@@ -148,6 +153,9 @@ final class PartitionState {
 
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
     var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
+
+/// Whether only records from a source may be appended. Either the metadata or the log may be the first to say so.
+var isMirror: Bool { image.mirror.isActive || settings.mirroredSince > image.mirror.version }
 
     // MARK: - Role
 

@@ -65,6 +65,8 @@ package final class PartitionProducers {
             switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: batch.lastSequence) {
             case .append: break
             case .duplicate(let original): return .duplicate(original)
+case .outOfOrder(let expected) where mayHaveLostBatches(known) && ProducerState.isAhead(batch.baseSequence, of: expected):
+if awaitsEarlierBatch(than: batch, leadership) { throw .earlierBatchAwaited }
             case .outOfOrder(let expected):
                 if ProducerState.isAhead(expected, of: batch.baseSequence), let original = overtakenOriginal(of: batch, known) {
                     return .duplicate(original)
@@ -80,6 +82,9 @@ package final class PartitionProducers {
         return .append
     }
 
+/// Whether the producer has written nothing since a forced promotion. The source may have acknowledged batches that never came here.
+private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.forcedAt }
+
     /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
     private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
         guard let committed = partition.image.producers[batch.producerID], committed.epoch == batch.producerEpoch,
@@ -94,7 +99,7 @@ package final class PartitionProducers {
     }
 
     /// Whether an unknown producer may still retry an earlier batch, which this replica rejected or the previous leader never responded to.
-    private func awaitsEarlierBatch(than batch: AppendBatch, _ leadership: PartitionLeadership) -> Bool {
+    func awaitsEarlierBatch(than batch: AppendBatch, _ leadership: PartitionLeadership) -> Bool {
         let now = partition.environment.clock.now
         if partition.mutant != .beginningAtFormerLeaderForgotten, leadership.awaitsBeginning(before: batch.baseSequence, at: now) {
             return true
@@ -144,7 +149,7 @@ package final class PartitionProducers {
     }
 
     func noteRejected(_ batch: AppendBatch) {
-        guard batch.producerID >= 0, pendingState(of: batch.producerID) == nil, partition.mutant != .refusedBeginningForgotten else {
+        guard batch.producerID >= 0, partition.isMirror || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true, partition.mutant != .refusedBeginningForgotten else {
             return
         }
         refusedBeginnings.note(
@@ -154,7 +159,7 @@ package final class PartitionProducers {
     func noteProposed(_ batch: AppendBatch, at baseOffset: Int64, opening number: UInt64?, _ leadership: PartitionLeadership) {
         guard batch.producerID >= 0 else { return }
         let known = pendingState(of: batch.producerID)
-        if known == nil { refusedBeginnings.forget(producer: batch.producerID) }
+        if known.map(mayHaveLostBatches) ?? true { refusedBeginnings.forget(producer: batch.producerID) }
         var state = known ?? ProducerState(epoch: batch.producerEpoch)
         state.note(
             ProducerState.Batch(
@@ -172,6 +177,8 @@ package final class PartitionProducers {
         state.endTransaction(serial: end.serial, epoch: end.producerEpoch, markerAt: offset, timestamp: timestamp)
         leadership.producers.pending[end.producerID] = state
     }
+
+func noteForwarded(_ batch: AppendBatch) { refusedBeginnings.forget(producer: batch.producerID) }
 
     func expectRetry(_ leadership: PartitionLeadership) { leadership.producers.refusedAt = partition.environment.clock.now }
 

@@ -48,14 +48,15 @@ struct ReadAdmission {
         // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
         // end.
         let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
-        guard request.offset >= outcome.logStart, request.offset <= offsetMax else { throw outOfRange }
+// So does a consumer that has read further on a mirror's source.
+        guard request.offset >= outcome.logStart, request.offset <= offsetMax || partition.isMirror else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
         return outcome
     }
 
     /// Detects a consumer whose last record is of an epoch that ended earlier in this log (KIP-320 with KIP-595).
     private func divergingEpoch(_ request: ReadRequest, logEnd: Int64) throws(StorageError) -> EpochEnd? {
-        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0 else { return nil }
+        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0, !partition.isMirror else { return nil }
         guard let (epoch, end) = partition.log.epochs.end(of: lastFetched, logEnd: logEnd) else { throw outOfRange }
         return epoch < lastFetched || end < request.offset ? EpochEnd(epoch: epoch, endOffset: end) : nil
     }

@@ -62,6 +62,7 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
+if partition.isMirror { throw .overloaded }
             let (start, end) = (partition.logStart, partition.highWatermark)
             let target = offset == -1 ? end : offset
             guard target >= 0, target <= end else { throw .offsetOutOfRange(logStart: start, logEnd: end) }
@@ -86,7 +87,8 @@ package struct PartitionRetention {
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
-        if let start = newLogStart(by: retention, at: now) {
+        // A mirror deletes only what its source has deleted.
+if !partition.isMirror, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {

@@ -1,0 +1,253 @@
+import Environment
+import RecordLog
+import Storage
+
+/// Takes one mirrored partition through its phases, for one leadership. Each step follows from the order and the committed progress.
+final class MirrorLeader: MirrorLeading {
+    /// The distance to the source's leader epoch. The source then has several elections before the mirror needs one.
+    static let epochStep: Int32 = 10
+    /// The same for a forced promotion: clients may know of elections on the source that the mirror has missed.
+    private static let forcedEpochStep: Int32 = 1000
+
+    let partition: MirroredPartition
+    /// The epoch that this leader has campaigned for.
+    private(set) var nextEpoch: Int32?
+    /// Whether the host has the leader in its queue.
+    var isAwake = false
+    private let copier: PartitionCopier
+    private let forwarder: WriteForwarder
+    private var writeBack: WriteBack?
+    private var divergent: DivergentRecords?
+    /// The query for the source's end that a drain or the watch has made, and its result.
+    private var endQuery: (version: UInt64, attempt: Int, end: Int64?)?
+    private var lagSavedAt: Instant
+
+    init(_ partition: MirroredPartition) {
+        (self.partition, copier, forwarder) = (partition, PartitionCopier(partition), WriteForwarder(partition))
+        lagSavedAt = partition.now
+        partition.log.attach(self)
+    }
+
+    private var log: PartitionMirror { partition.log }
+    private var order: MirrorOrder { partition.order }
+
+    func end() {
+        log.attach(nil)
+        forwarder.abandon()
+        forwarder.wakeWaiters()
+        copier.reset()
+        writeBack?.reset()
+        partition.use(nil)
+    }
+
+    func follow(_ newOrder: MirrorOrder) {
+        guard newOrder != order else { return }
+        (partition.order, forwarder.isOpen) = (newOrder, false)
+        partition.wake()
+    }
+
+    // MARK: - MirrorLeading
+
+    var sourceEnd: Int64? { partition.sourceEnd }
+
+    func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
+
+    func forward(_ batch: AppendBatch, done: @escaping WriteForwarder.Completion) { forwarder.forward(batch, done: done) }
+
+    func entriesApplied() { if needsEntries { partition.wake() } }
+
+    /// False once the promotion is complete, so that the link costs the partition's producers nothing.
+    private var needsEntries = true
+
+    // MARK: - Steps
+
+    func advance() {
+        guard log.isLeading, nextEpoch == nil else { return }
+        defer { forwarder.wakeWaiters() }
+        forwarder.isOpen = false
+        needsEntries = log.isMirror || order.aftercare == .writeBack
+        let progress = log.progress
+        if log.isMirror || order.aftercare != .writeBack { writeBack.take()?.reset() }
+        if let progress, progress.phase == .cutOff { return promote(progress) }
+        // This node's metadata may be older than the previous leader's.
+        guard order.version >= progress?.version ?? 0 else { return partition.note("the leader's metadata is older than its log") }
+        switch (order.step, log.isMirror) {
+        case (.copy, true), (.drain, true): copy(progress.flatMap { $0.isCopying ? $0 : nil })
+        case (.promote, true), (.forcePromotion, true): cutOff(progress.flatMap { $0.isCopying ? $0 : nil })
+        case (_, false): if let progress { careForSource(progress) }
+        }
+    }
+
+    private func copy(_ progress: MirrorProgress?) {
+        partition.findSource()
+        // Clients ignore metadata with a lower epoch than they have seen on the source.
+        let epochMin = epochMin(hasBegun: progress != nil)
+        guard log.leaderEpoch >= epochMin else {
+            copier.reset()
+            if forwarder.isIdle { campaign(forEpoch: epochMin + Self.epochStep) }
+            return
+        }
+        if progress?.stop == nil { copier.advance() }
+        guard var progress else {
+            // No leader has drained, so writes need not wait for the first records.
+            forwarder.isOpen = order.step == .copy
+            return
+        }
+        let phase: MirrorProgress.Phase = order.step == .drain ? .draining : .copying
+        guard progress.phase == phase, progress.version == order.version else {
+            (progress.phase, progress.version) = (phase, order.version)
+            return partition.save(progress)
+        }
+        forwarder.isOpen = phase == .copying
+        if let offset = progress.divergedAt, progress.savedFile == nil {
+            divergent = divergent ?? DivergentRecords(partition, from: offset)
+            divergent?.advance(progress)
+        }
+        guard phase == .draining, forwarder.isIdle else { return }
+        if partition.now < forwarder.settlesAt { partition.wake(at: forwarder.settlesAt) } else { findSourceEnd() }
+    }
+
+    private func epochMin(hasBegun: Bool) -> Int32 {
+        max(order.epochMin, partition.sourceEpochMax + 1, hasBegun ? (log.epochs.latest ?? -1) + 1 : 0)
+    }
+
+    private func campaign(forEpoch epoch: Int32) { if log.campaign(forEpoch: epoch) { nextEpoch = epoch } else { partition.wakeAfterPause() } }
+
+    /// Asks once for each order and attempt.
+    private func findSourceEnd() {
+        let (version, attempt) = (order.version, partition.attempt)
+        guard partition.source != nil, endQuery?.version != version || endQuery?.attempt != attempt else { return }
+        endQuery = (version, attempt, nil)
+        partition.query(.end) { [weak self] found in
+            guard let self, endQuery?.version == version else { return }
+            partition.noteSourceEnd(found.endOffset)
+            endQuery?.end = partition.sourceEnd
+            if !log.isMirror { partition.succeed() }
+        }
+    }
+
+    private func cutOff(_ progress: MirrorProgress?) {
+        copier.reset()
+        forwarder.abandon()
+        guard log.nextOffset == log.endOffset else { return }
+        var next = MirrorProgress(.cutOff, version: order.version)
+        (next.promotionOffset, next.aborted) = (log.endOffset, log.openTransactions)
+        (next.begunAt, next.completeAt) = (partition.wallTime, progress.map { max($0.begunAt, copier.completeAt) } ?? partition.wallTime)
+        next.sourceEnd = partition.sourceEnd ?? progress?.sourceEnd ?? -1
+        next.isForced = order.step == .forcePromotion
+        next.epochMin = epochMin(hasBegun: progress != nil)
+        // The new epoch also makes running consumers check their positions, which may be past the promotion offset.
+        if next.isForced { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
+        partition.save(next)
+    }
+
+    private func promote(_ progress: MirrorProgress) {
+        guard log.leaderEpoch >= progress.epochMin else { return campaign(forEpoch: progress.epochMin) }
+        guard !partition.isLogging, log.nextOffset == log.endOffset else { return }
+        do throws(StorageError) {
+            for open in log.openTransactions { try log.abort(open) }
+        } catch {
+            partition.note("the open transactions cannot be aborted: \(error.cause)")
+            return partition.wakeAfterPause()
+        }
+        var next = progress
+        next.phase = .promoted
+        partition.succeed()
+        partition.save(next)
+    }
+
+    private func careForSource(_ progress: MirrorProgress) {
+        // A partition that was added after the promotion has no source.
+        guard order.aftercare != .nothing, progress.sourceEnd >= 0 || progress.isForced else { return partition.succeed() }
+        partition.findSource()
+        guard order.aftercare == .writeBack else { return findSourceEnd() }
+        writeBack = writeBack ?? WriteBack(partition)
+        writeBack?.advance(progress)
+    }
+
+    /// The periodic work.
+    func runRound(refreshesSource: Bool) {
+        if refreshesSource { partition.refreshSource() }
+        if !log.isMirror, endQuery?.end != nil { endQuery = nil }
+        writeBack?.recheck()
+        advance()
+        saveLag()
+    }
+
+    /// The next leader may never reach the source. It needs the lag to estimate a loss, and to know whether tombstones may be missing.
+    private func saveLag() {
+        let (age, pacing) = (partition.now - lagSavedAt, partition.host.pacing)
+        guard let end = partition.sourceEnd, var progress = log.progress, progress.isCopying, progress.stop == nil else { return }
+        let completeAt = copier.completeAt
+        let hasNewLag = end > max(log.endOffset, progress.sourceEnd) && (age >= pacing.roundInterval * 5 || !copier.isFollowing)
+        // An idle partition logs rarely, so that its Raft group can sleep.
+        let period = max(pacing.metadataInterval.milliseconds, min(3_600_000, (log.tombstoneMilliseconds ?? .max) / 4))
+        let isOutdated = completeAt - progress.completeAt >= (end > progress.sourceEnd ? pacing.metadataInterval.milliseconds : period)
+        let hasFinishedFirstCopy = log.tombstoneMilliseconds != nil && progress.completeAt <= progress.begunAt && completeAt > progress.begunAt
+        guard hasNewLag || isOutdated || hasFinishedFirstCopy else { return }
+        (progress.sourceEnd, progress.completeAt, lagSavedAt) = (end, completeAt, partition.now)
+        partition.save(progress)
+    }
+
+    // MARK: - The report
+
+    private func phase(_ progress: MirrorProgress?) -> MirroredPartitionReport.Phase {
+        guard log.isMirror else { return .promoted }
+        if progress?.phase == .cutOff { return .promoting }
+        if partition.isRecreated || progress?.stop != nil { return .stopped }
+        guard let progress else { return .starting }
+        guard progress.phase == .draining else { return .copying }
+        guard let endQuery, endQuery.version == progress.version, let end = endQuery.end, copier.isFollowing else { return .draining }
+        return log.endOffset >= end && log.openTransactions.isEmpty ? .drained : .draining
+    }
+
+    var report: MirroredPartitionReport {
+        var report = MirroredPartitionReport(
+            link: order.link, topic: partition.key.topic, partition: partition.key.index, group: log.group, leaderEpoch: log.leaderEpoch)
+        // After a demotion, the progress is at first that of the earlier link.
+        let progress = log.progress.flatMap { log.isMirror && $0.phase == .promoted ? nil : $0 }
+        (report.phase, report.version) = (phase(progress), progress?.version ?? 0)
+        (report.startOffset, report.endOffset) = (log.startOffset, log.endOffset)
+        report.sourceEndOffset = partition.sourceEnd ?? progress?.sourceEnd ?? -1
+        (report.copiedBytes, report.forwardedRecords) = (copier.copiedBytes, forwarder.forwardedRecords)
+        if let (text, since) = partition.trouble ?? (log.isMirror ? forwarder.denial : nil) {
+            (report.trouble, report.troubleAge) = (text, partition.now - since)
+        }
+        if let stop = progress?.stop { report.trouble = stop + (divergent?.failure.map { ", and \($0)" } ?? "") }
+        if let progress, !progress.isCopying { describePromotion(progress, in: &report) } else { describeCopy(progress, in: &report) }
+        for (id, state) in log.producerStates where id < WriteBack.producerIDMin {
+            report.highestProducerID = max(report.highestProducerID, id)
+            if state.transactionStart != nil { report.openTransactions += 1 }
+            if state.transactionStart != nil || state.markerOffset >= 0 { report.transactionalProducers += 1 }
+        }
+        return report
+    }
+
+    private func describeCopy(_ progress: MirrorProgress?, in report: inout MirroredPartitionReport) {
+        report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
+        guard let progress else { return }
+        (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)
+        guard report.lag > 0 || !copier.isFollowing && report.trouble != nil else { return }
+        report.lagTime = .milliseconds(max(0, partition.wallTime - max(progress.begunAt, copier.completeAt)))
+    }
+
+    private func describePromotion(_ progress: MirrorProgress, in report: inout MirroredPartitionReport) {
+        report.promotionOffset = progress.promotionOffset
+        (report.aborted, report.lastCommits) = (progress.aborted.map { .init($0) }, log.lastCommits.map { .init($0) })
+        if progress.isForced {
+            report.lag = max(0, progress.sourceEnd - progress.promotionOffset)
+            report.lagTime = .milliseconds(max(0, progress.begunAt - progress.completeAt))
+        }
+        if order.aftercare == .writeBack {
+            report.writtenBackOffset = progress.divergedAt ?? writeBack?.writtenEnd ?? progress.promotionOffset
+        } else if order.aftercare == .watch, !progress.hasWrittenBack {
+            report.lateRecords = max(0, report.sourceEndOffset - progress.promotionOffset)
+        }
+    }
+}
+
+extension MirroredPartitionReport.Transaction {
+    fileprivate init(_ found: MirroredTransaction) {
+        self.init(producerID: found.producerID, producerEpoch: found.producerEpoch, offset: found.offset, timestamp: found.timestamp)
+    }
+}

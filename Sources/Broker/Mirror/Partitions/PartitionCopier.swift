@@ -1,0 +1,319 @@
+import DequeModule
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import NIOCore
+import RecordLog
+import Storage
+
+/// Copies one partition. After every failure it checks that the source still has the mirror's history, and continues at the log end.
+final class PartitionCopier {
+    private enum State {
+        case unchecked
+        /// A query, a read or a conversion is running.
+        case waiting
+        case fetching
+        case stopped(reason: String, divergedAt: Int64?)
+    }
+
+    private let partition: MirroredPartition
+    private var state = State.unchecked
+    private var attempt = -1
+    private weak var fetcher: SourceFetcher?
+    /// The offset after the fetched batches, and the epoch of the last one.
+    private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
+    /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
+    private var overlap: RecordBatchHeader?
+    /// Fetched batches that are not proposed yet.
+    private var pending = Deque<RecordBatch>()
+    private var pendingBytes = 0
+    private var blockedSince: Instant?
+    private var staleSince: Instant?
+    private var behindSince: Instant?
+    /// The source's offsets, from the last response of this attempt.
+    private var sourceOffsets: (start: Int64, end: Int64)?
+    private var isConfirmedByFetcher = false
+    private var samples = LagSamples(completeAt: 0)
+    private(set) var copiedBytes: Int64 = 0
+
+    init(_ partition: MirroredPartition) { self.partition = partition }
+
+    var key: SourcePartition { partition.key }
+    var fetchOffset: Int64 { overlap?.lastOffset ?? cursor.offset }
+    private var log: PartitionMirror { partition.log }
+    private var host: MirrorHost { partition.host }
+    private var progress: MirrorProgress? { log.progress.flatMap { $0.isCopying ? $0 : nil } }
+
+    /// Whether the source's current leader has the mirror's history, and serves the records after it.
+    var isFollowing: Bool { attempt == partition.attempt && sourceOffsets != nil }
+
+    /// The log has everything that the source had at this wall time.
+    var completeAt: Int64 {
+        sampleIdleTime()
+        return max(samples.completeAt, progress?.completeAt ?? 0)
+    }
+
+    private func sampleIdleTime() {
+        if isConfirmedByFetcher, let fetcher, let end = sourceOffsets?.end, end <= cursor.offset {
+            samples.note(sourceEnd: end, at: fetcher.confirmedAt)
+        }
+        samples.reach(log.endOffset)
+    }
+
+    func advance() {
+        if case .stopped(let reason, let offset) = state {
+            guard var progress else { return }
+            (progress.stop, progress.divergedAt) = (reason, offset)
+            progress.sourceEnd = partition.sourceEnd ?? progress.sourceEnd
+            return partition.save(progress)
+        }
+        if attempt != partition.attempt { reset() }
+        if progress == nil { begin() } else { proposePending() }
+        guard let source = partition.source else { return }
+        switch state {
+        // The log's epochs include only what is committed.
+        case .unchecked where log.nextOffset == log.endOffset && !partition.isLogging: check(source)
+        case .fetching:
+            if pendingBytes >= host.pacing.fetchBytesMax {
+                join(nil)
+            } else if fetcher == nil {
+                join(partition.link?.broker(source.broker)?.backlog)
+            }
+        case .unchecked, .waiting, .stopped: break
+        }
+    }
+
+    /// Stops fetching, and drops what is not proposed yet.
+    func reset() {
+        join(nil)
+        host.countBuffered(-pendingBytes)
+        (pending, pendingBytes, blockedSince, overlap, sourceOffsets) = ([], 0, nil, nil, nil)
+        (state, attempt) = (.unchecked, partition.attempt)
+    }
+
+    func fail(_ reason: String) {
+        if attempt == partition.attempt { partition.fail(reason) }
+        reset()
+    }
+
+    private func stop(_ reason: String, divergedAt: Int64? = nil) {
+        guard progress != nil else { return fail(reason) }
+        reset()
+        state = .stopped(reason: reason, divergedAt: divergedAt)
+        partition.report(.error, "stopped: \(reason)")
+        partition.wake()
+    }
+
+    private func diverge(at offset: Int64) {
+        stop("the source no longer has the records that this cluster has from offset \(offset) on", divergedAt: offset)
+    }
+
+    /// An empty partition begins only with its first records, because the source may delete older ones until then.
+    private func begin() {
+        var first = MirrorProgress(.copying, version: partition.order.version)
+        first.begunAt = partition.wallTime
+        if log.nextOffset > 0 {
+            (first.firstOffset, first.isDemoted) = (log.nextOffset, true)
+        } else {
+            guard let (start, end) = sourceOffsets, !pending.isEmpty || end <= cursor.offset else { return }
+            first.firstOffset = max(0, min(start, cursor.offset, pending.first?.header.baseOffset ?? .max))
+            (first.completeAt, first.sourceEnd) = (first.begunAt, end)
+        }
+        partition.save(first)
+    }
+
+    // MARK: - Checking the source's history
+
+    private func query(_ kind: OffsetQueries.Kind, done: @escaping (PartitionCopier, EpochEnd) -> Void) {
+        state = .waiting
+        partition.query(kind) { [weak self] found in if let self, case .waiting = state { done(self, found) } }
+    }
+
+    private func check(_ source: SourceLeader) {
+        guard let progress else {
+            guard log.endOffset == 0 else { return }
+            return query(.start) { copier, start in
+                guard start.endOffset < MirroredBatches.offsetMax else { return copier.fail("the source's offsets are too large") }
+                (copier.cursor, copier.state) = ((start.endOffset, -1), .fetching)
+            }
+        }
+        cursor = (log.endOffset, log.epochs.latest ?? -1)
+        let endsWithOwnRecords = progress.isDemoted && progress.firstOffset == log.endOffset
+        if source.epoch >= 0, source.epoch < cursor.epoch, !endsWithOwnRecords {
+            let since = staleSince ?? partition.now
+            staleSince = since
+            guard partition.now - since >= host.pacing.staleEpochMax else {
+                return fail("the source reports leader epoch \(source.epoch), but has already sent records of epoch \(cursor.epoch)")
+            }
+        } else {
+            staleSince = nil
+        }
+        compare(EpochComparison(log.epochs, logEnd: log.endOffset), thenLastBatch: endsWithOwnRecords)
+    }
+
+    private func compare(_ comparison: EpochComparison, thenLastBatch: Bool) {
+        if let epoch = comparison.epochToAsk {
+            return query(.endOfEpoch(epoch)) { copier, response in
+                var next = comparison
+                next.take(response)
+                copier.compare(next, thenLastBatch: thenLastBatch)
+            }
+        }
+        guard comparison.sharedEnd == log.endOffset else { return diverge(at: comparison.sharedEnd) }
+        if thenLastBatch, log.startOffset < log.endOffset { readLastBatch() } else { state = .fetching }
+    }
+
+    private func readLastBatch() {
+        state = .waiting
+        log.read(from: log.endOffset - 1, bytesMax: 1) { [weak self, attempt] result in
+            guard let self, attempt == partition.attempt, case .waiting = state else { return }
+            do {
+                (overlap, state) = (try RecordBatch.all(in: result.get()).first?.header, .fetching)
+                partition.wake()
+            } catch {
+                fail("the last batch cannot be read: \(error)")
+            }
+        }
+    }
+
+    private func explainOutOfRange() {
+        join(nil)
+        sourceOffsets = nil
+        query(.start) { copier, start in
+            let next = copier.cursor.offset
+            if start.endOffset > next {
+                copier.partition.noteSourceEnd(start.endOffset)
+                return copier.stop("the source has deleted offsets \(next) to \(start.endOffset - 1) before they were copied")
+            }
+            if start.endOffset == next, copier.overlap != nil { return (copier.overlap, copier.state) = (nil, .fetching) }
+            copier.query(.end) { copier, end in
+                guard end.endOffset >= copier.log.nextOffset else { return copier.diverge(at: end.endOffset) }
+                copier.fail(SourceFailure(.offsetOutOfRange, to: .fetch).description)
+            }
+        }
+    }
+
+    // MARK: - Fetching
+
+    private func join(_ next: SourceFetcher?) {
+        sampleIdleTime()
+        fetcher?.remove(key)
+        (fetcher, isConfirmedByFetcher, behindSince) = (next, false, nil)
+        if let source = partition.source { next?.add(self, source: source) }
+    }
+
+    private var liveFetcher: SourceFetcher? { partition.source.flatMap { partition.link?.broker($0.broker)?.live } }
+
+    func acceptInvitation(of live: SourceFetcher) { if isFollowing, fetcher?.isLive == false, live === liveFetcher { join(live) } }
+
+    func receive(_ data: FetchResponse.PartitionData, sentAt: Int64) {
+        guard attempt == partition.attempt else { return reset() }
+        if data.errorCode == .offsetOutOfRange { return explainOutOfRange() }
+        guard data.errorCode.isNone else { return fail(SourceFailure(data.errorCode, to: .fetch).description) }
+        partition.noteSourceEnd(data.highWatermark)
+        let (records, offsets) = (data.records?.buffer ?? ByteBuffer(), (data.logStartOffset, data.highWatermark))
+        guard MirroredBatches.isMessageSet(records) else { return accept(.success(records), offsets, sentAt: sentAt) }
+        join(nil)
+        state = .waiting
+        host.countBuffered(records.readableBytes)
+        host.runtime.runOnLane(host.runtime.environment.largeBatchLane) { [offset = cursor.offset, limit = host.batchBytesMax] _ in
+            Result { () throws(RecordsError) in try MirroredBatches.converted(records, from: offset, limit: limit) }
+        } done: { [weak self, unowned host, attempt] converted in
+            host.countBuffered(-records.readableBytes)
+            guard let self, attempt == partition.attempt, case .waiting = state else { return }
+            (state, overlap) = (.fetching, nil)
+            accept(converted, offsets, sentAt: sentAt)
+        }
+    }
+
+    private func accept(_ records: Result<ByteBuffer, RecordsError>, _ offsets: (start: Int64, end: Int64), sentAt: Int64) {
+        var batches: ArraySlice<RecordBatch>
+        do throws(RecordsError) {
+            batches = try MirroredBatches.verified(records.get(), after: cursor.epoch)[...]
+        } catch {
+            return fail("the source's records from offset \(cursor.offset) on are invalid: \(error)")
+        }
+        if let own = overlap {
+            guard let theirs = batches.first?.header else { return }
+            if theirs.baseOffset < own.nextOffset {
+                guard BatchChecksum(own).matches(BatchChecksum(theirs)) else {
+                    return diverge(at: log.epochs.entries.last?.startOffset ?? log.startOffset)
+                }
+                batches.removeFirst()
+            }
+            overlap = nil
+        }
+        sampleIdleTime()
+        for batch in batches { guard enqueue(batch) else { return } }
+        (sourceOffsets, isConfirmedByFetcher) = (offsets, true)
+        samples.note(sourceEnd: offsets.end, at: sentAt)
+        if pending.isEmpty { partition.succeed() }
+        chooseFetcher(hasCaughtUp: cursor.offset >= offsets.end)
+        partition.wake()
+    }
+
+    /// - Returns: false if the copy cannot continue.
+    private func enqueue(_ batch: RecordBatch) -> Bool {
+        let header = batch.header
+        // The source's log may start inside its first batch.
+        let isFirst = progress == nil && !partition.isLogging && pending.isEmpty && header.nextOffset > cursor.offset
+        if header.baseOffset < cursor.offset, !isFirst {
+            if pending.isEmpty { diverge(at: header.baseOffset) } else { fail("the source has sent offset \(header.baseOffset) twice") }
+        } else if header.sizeInBytes > host.batchBytesMax {
+            fail("the batch at offset \(header.baseOffset) has \(header.sizeInBytes) bytes, more than socket.request.max.bytes allows")
+        } else if header.baseOffset > cursor.offset || !MirroredBatches.isComplete(header), mayHaveMissedTombstones {
+            stop(
+                "the source has compacted the records at offset \(cursor.offset) while the mirror lagged by more than "
+                    + "delete.retention.ms, so tombstones and transaction markers may be missing")
+        } else {
+            pending.append(batch)
+            pendingBytes += header.sizeInBytes
+            host.countBuffered(header.sizeInBytes)
+            cursor = (header.nextOffset, header.partitionLeaderEpoch)
+            return true
+        }
+        return false
+    }
+
+    /// A tombstone lasts `delete.retention.ms` after it was written, and as long after the source removed the record that it deletes.
+    private var mayHaveMissedTombstones: Bool {
+        guard let retention = log.tombstoneMilliseconds, let progress, log.endOffset > log.startOffset else { return false }
+        let now = partition.wallTime
+        let isFirstCopy = !progress.isDemoted && completeAt <= progress.begunAt
+        return now - completeAt > max(retention, isFirstCopy ? host.pacing.firstCopyMin.milliseconds : 0)
+    }
+
+    private func chooseFetcher(hasCaughtUp: Bool) {
+        if hasCaughtUp {
+            behindSince = nil
+            if fetcher?.isLive == false { liveFetcher?.invite(self) }
+        } else if fetcher?.isLive == true {
+            let since = behindSince ?? partition.now
+            if partition.now - since >= host.pacing.roundInterval { join(nil) } else { behindSince = since }
+        }
+    }
+
+    // MARK: - Appending
+
+    private func proposePending() {
+        while let batch = pending.first {
+            do throws(StorageError) {
+                try log.append(batch)
+            } catch {
+                let since = blockedSince ?? partition.now
+                blockedSince = since
+                guard partition.now - since >= host.pacing.holdMax else { return partition.wakeAfterPause() }
+                // The memory is better used for other partitions.
+                return fail(error == .diskFull ? "the leader's disk is full" : "the partition's replicas do not accept records")
+            }
+            pending.removeFirst()
+            (pendingBytes, blockedSince) = (pendingBytes - batch.header.sizeInBytes, nil)
+            host.countBuffered(-batch.header.sizeInBytes)
+            copiedBytes += Int64(batch.header.sizeInBytes)
+            partition.succeed()
+        }
+        if let start = sourceOffsets?.start { log.followLogStart(start) }
+    }
+}

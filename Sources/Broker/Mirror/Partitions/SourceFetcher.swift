@@ -1,0 +1,163 @@
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+
+/// Fetches for many partitions from one broker of the source, in a fetch session (KIP-227). Idle partitions cost it nothing.
+///
+/// A broker has two fetchers. The *live* one polls for partitions that have caught up. The other one serves backlogs, which may be slow.
+final class SourceFetcher {
+    private struct Member {
+        let copier: PartitionCopier
+        let source: SourceLeader
+        /// A response from before the member's first request is about another offset.
+        var isRequested = false
+    }
+
+    let isLive: Bool
+    /// The wall time at which the last successful request was sent. A member that it did not return had no new records by then.
+    private(set) var confirmedAt: Int64 = 0
+    private let channel: SourceChannel
+    private weak var link: SourceLink?
+    private unowned let host: MirrorHost
+    private var members: [SourcePartition: Member] = [:]
+    private var invited: [SourcePartition: PartitionCopier] = [:]
+    private var changed: Set<SourcePartition> = []
+    /// Former members that the source's session still has, with their topic ids.
+    private var forgotten: [SourcePartition: KafkaUUID] = [:]
+    private var topicNames: [KafkaUUID: String] = [:]
+    private var session: (id: Int32, epoch: Int32) = (0, 0)
+    /// Without a session, each request starts after this partition, so that none starves.
+    private var lastServed: SourcePartition?
+    private var disconnects = 0
+    private var isFetching = false
+
+    init(_ channel: SourceChannel, isLive: Bool, link: SourceLink, host: MirrorHost) {
+        (self.channel, self.isLive, self.link, self.host) = (channel, isLive, link, host)
+    }
+
+    var isActive: Bool { !members.isEmpty }
+
+    func add(_ copier: PartitionCopier, source: SourceLeader) {
+        if members.isEmpty, !isFetching { (disconnects, session.epoch, topicNames) = (channel.disconnects, 0, [:]) }
+        // A session uses either ids or names.
+        if topicNames.updateValue(copier.key.topic, forKey: source.topicID) == nil, source.topicID == .zero { session.epoch = 0 }
+        members[copier.key] = Member(copier: copier, source: source)
+        changed.insert(copier.key)
+    }
+
+    /// Takes over a partition with the next request. Until then its current fetcher serves it, so it never waits for a long poll.
+    func invite(_ copier: PartitionCopier) { invited[copier.key] = copier }
+
+    func remove(_ key: SourcePartition) {
+        changed.remove(key)
+        if let member = members.removeValue(forKey: key), member.isRequested { forgotten[key] = member.source.topicID }
+    }
+
+    func flush() {
+        guard !isFetching, !members.isEmpty || !invited.isEmpty, let link else { return }
+        // The broker may have restarted with a shorter log.
+        if channel.disconnects != disconnects { failAll("the connection to \(channel.address) has ended") }
+        for (_, copier) in invited.sorted(by: { $0.key < $1.key }) { copier.acceptInvitation(of: self) }
+        invited = [:]
+        guard !members.isEmpty, host.hasMemory else { return }
+        var bytesMax = host.fetchBytesMax
+        if let rate = link.rate {
+            // Live partitions may run further into debt, so a backlog gets only what they leave.
+            let wait = host.rates.debt(of: link.name, at: host.runtime.now) - .seconds(isLive ? 2 : 0)
+            guard wait <= .zero else { return host.requestPass(at: host.runtime.now + wait) }
+            bytesMax = min(bytesMax, Int(max(1, rate / 10)))
+        }
+        send(nextRequest(bytesMax: Int32(clamping: bytesMax)))
+    }
+
+    // MARK: - The request
+
+    private func nextRequest(bytesMax: Int32) -> FetchRequest {
+        var keys: [SourcePartition]
+        if session.epoch == 0 {
+            keys = members.keys.sorted()
+            if let lastServed, let first = keys.firstIndex(where: { $0 > lastServed }) { keys = Array(keys[first...] + keys[..<first]) }
+            (forgotten, changed) = ([:], [])
+        } else {
+            // A returning member is forgotten first. Only then does the source report its offsets, even if they have not changed.
+            keys = changed.filter { forgotten[$0] == nil }.sorted()
+            changed = changed.filter { forgotten[$0] != nil }
+        }
+        let listed = keys.compactMap { members[$0] }
+        let hasNewMembers = !changed.isEmpty || listed.contains { !$0.isRequested }
+        for key in keys { members[key]?.isRequested = true }
+
+        var request = FetchRequest()
+        (request.sessionId, request.sessionEpoch, request.minBytes, request.maxBytes) = (session.id, session.epoch, 1, bytesMax)
+        // Kafka reads from tiered storage only for as long as the request waits.
+        request.maxWaitMs = hasNewMembers ? 0 : Int32(clamping: host.pacing.fetchWait.milliseconds / (isLive ? 1 : 2))
+        let partitionBytesMax = Int32(clamping: host.pacing.fetchBytesMax / min(4, members.count))
+        request.topics = SourcePartition.byTopic(listed, key: \.copier.key).map { topic, members in
+            .with {
+                ($0.topic, $0.topicId) = (topic, members[0].source.topicID)
+                $0.partitions = members.map { member in
+                    .with {
+                        ($0.partition, $0.currentLeaderEpoch) = (member.copier.key.index, member.source.epoch)
+                        ($0.fetchOffset, $0.partitionMaxBytes) = (member.copier.fetchOffset, partitionBytesMax)
+                    }
+                }
+            }
+        }
+        request.forgottenTopicsData = SourcePartition.byTopic(forgotten.sorted { $0.key < $1.key }, key: \.key).map { topic, gone in
+            .with { ($0.topic, $0.topicId, $0.partitions) = (topic, gone[0].value, gone.map(\.key.index)) }
+        }
+        forgotten = [:]
+        return request
+    }
+
+    private func send(_ request: FetchRequest) {
+        isFetching = true
+        let sentAt = host.runtime.environment.clock.wallTime.milliseconds
+        let timeout = host.pacing.fetchWait + host.pacing.transferTimeout * (isLive ? 1 : 3)
+        // With topic ids (v13), the source rejects a fetch from a topic that was created again.
+        channel.send(request, versions: 11...(topicNames[.zero] == nil ? 13 : 12), timeout: timeout) { [weak self] result in
+            guard let self else { return }
+            switch result {
+            case .success(let response): receive(response, epoch: request.sessionEpoch, sentAt: sentAt)
+            case .failure(let failure): failAll(failure.description)
+            }
+            isFetching = false
+            host.requestPass()
+        }
+    }
+
+    // MARK: - The response
+
+    private func receive(_ response: FetchResponse, epoch: Int32, sentAt: Int64) {
+        guard response.errorCode.isNone else {
+            // The source has evicted the session, for example. Only the failure of a full request is the partitions' trouble.
+            if epoch == 0 { failAll(SourceFailure(response.errorCode, to: .fetch).description) } else { session.epoch = 0 }
+            return
+        }
+        let continues = response.sessionId != 0 && session.epoch == epoch
+        session = (response.sessionId, continues ? epoch % .max + 1 : 0)
+        var bytes = 0
+        for topic in response.responses {
+            let name = topic.topicId == .zero ? topic.topic : topicNames[topic.topicId] ?? ""
+            for data in topic.partitions {
+                let key = SourcePartition(topic: name, index: data.partitionIndex)
+                bytes += data.records?.count ?? 0
+                guard let member = members[key], member.isRequested else { continue }
+                let offset = member.copier.fetchOffset
+                member.copier.receive(data, sentAt: sentAt)
+                guard member.copier.fetchOffset != offset else { continue }
+                lastServed = key
+                if members[key] != nil { changed.insert(key) }
+            }
+        }
+        // A throttled response is empty, whatever the partitions have.
+        if response.throttleTimeMs == 0 { confirmedAt = sentAt }
+        if bytes > 0, let link, let rate = link.rate { host.rates.charge(bytes, to: link.name, rate: rate, at: host.runtime.now) }
+    }
+
+    private func failAll(_ reason: String) {
+        for (_, member) in members.sorted(by: { $0.key < $1.key }) { member.copier.fail(reason) }
+        (session.epoch, disconnects) = (0, channel.disconnects)
+    }
+}

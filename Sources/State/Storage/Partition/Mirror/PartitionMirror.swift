@@ -1,0 +1,169 @@
+import ArchiveFormat
+package import Environment
+package import KafkaRecords
+package import NIOCore
+import Raft
+package import RecordLog
+import Replication
+
+/// The part of a mirrored partition's leader that talks to the source.
+package protocol MirrorLeading: AnyObject {
+    /// The end of the source's partition; nil until this leader has learned it.
+    var sourceEnd: Int64? { get }
+    /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
+    func holds(_ batch: AppendBatch) -> Bool
+    func forward(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
+    /// Called during replay.
+    func entriesApplied()
+}
+
+/// A partition as its mirror uses it, for one leadership. Proposals fail once that has ended.
+package struct PartitionMirror {
+    struct WriteKey { fileprivate init() {} }
+
+    let partition: PartitionState
+    let producers: PartitionProducers
+    let leadership: PartitionLeadership
+
+    package var isLeading: Bool { partition.leadership === leadership }
+    package var isMirror: Bool { partition.isMirror }
+    package var group: RaftGroupID { partition.group }
+    package var leaderEpoch: Int32 { leadership.epoch }
+    /// As committed.
+    package var progress: MirrorProgress? { partition.image.mirror.progress }
+    package var startOffset: Int64 { partition.logStart }
+    package var endOffset: Int64 { partition.highWatermark }
+    /// The log end once the proposed batches are committed.
+    package var nextOffset: Int64 { leadership.appends.nextOffset }
+    package var epochs: EpochTable { partition.log.epochs }
+    /// `delete.retention.ms`; nil if the topic is not compacted.
+    package var tombstoneMilliseconds: Int64? { partition.settings.compaction?.tombstones }
+    package var lastCommits: [MirroredTransaction] { partition.image.mirror.lastCommits }
+    package var producerStates: [Int64: ProducerState] { partition.image.producers.byID }
+
+    /// By their first offsets.
+    package var openTransactions: [MirroredTransaction] {
+        guard partition.image.transactions.firstOpen != nil else { return [] }
+        let open = producerStates.compactMap { id, state in
+            state.transactionStart.map {
+                MirroredTransaction(producerID: id, producerEpoch: state.epoch, offset: $0, timestamp: state.lastTimestamp)
+            }
+        }
+        return open.sorted { $0.offset < $1.offset }
+    }
+
+    // MARK: - The leadership
+
+    package func attach(_ leader: (any MirrorLeading)?) { leadership.mirror = leader }
+
+    package var isTransferring: Bool {
+        guard isLeading, case .transferring = partition.replica.obstacle(toProposing: 0) else { return false }
+        return true
+    }
+
+    package func confirmLeadership(_ done: @escaping (Bool) -> Void) {
+        guard isLeading else { return done(false) }
+        partition.replica.confirmLeadership { done($0 && isLeading) }
+    }
+
+    /// Ends this leadership, and campaigns for a higher epoch.
+    /// - Returns: false if that is impossible now.
+    package func campaign(forEpoch epoch: Int32) -> Bool { isLeading && partition.replica.renewLeadership(after: Term(UInt64(epoch))) }
+
+    /// Call it if this leadership has come directly from ``campaign(forEpoch:)``, which is no reason to make producers wait.
+    package func resume(after previous: PartitionMirror) {
+        leadership.resume(after: previous.leadership)
+        producers.expectRetry(leadership)
+    }
+
+    // MARK: - Proposals
+
+    /// - Parameter done: called when the entry is applied, or the leadership has ended.
+    package func propose(_ progress: MirrorProgress, done: @escaping () -> Void) throws(StorageError) {
+        try requireLeadership()
+        try partition.propose(MirrorCommand(progress)) { _ in done() }
+        leadership.appends.skip(to: progress.firstOffset, WriteKey())
+    }
+
+    /// Proposes a batch with its own offsets and leader epoch. The caller has verified its checksum, and that a marker can be decoded.
+    package func append(_ batch: RecordBatch) throws(StorageError) {
+        try requireLeadership()
+        invariant(partition.image.mirror.isActive && batch.header.baseOffset >= nextOffset, "a mirrored batch must follow the log end")
+        let entry = batch.header.isControl ? MarkerCommand(serial: 0, batch: batch.bytes).frame.encoded : batch.bytes
+        // As with producers, leave some room for commands.
+        if let obstacle = partition.replica.obstacle(toProposing: entry.readableBytes + partition.limits.raft.uncommittedBytesMax / 16) {
+            throw StorageError(.raft(obstacle))
+        }
+        do throws(ProposalRefused) {
+            let index = try partition.replica.propose(entry)
+            leadership.appends.addMirrored(batch.header, at: index, WriteKey())
+        } catch {
+            throw StorageError(error)
+        }
+    }
+
+    package func abort(_ open: MirroredTransaction) throws(StorageError) {
+        let marker: RecordBatch
+        do throws(RecordsError) {
+            marker = try RecordBatch(
+                parsing: RecordBatch.endOfTransaction(
+                    .abort(coordinatorEpoch: 0), producerID: open.producerID, producerEpoch: open.producerEpoch,
+                    timestamp: partition.environment.clock.wallTime.milliseconds, baseOffset: nextOffset, leaderEpoch: leaderEpoch))
+        } catch {
+            violated("encoding a transaction marker must not fail: \(error)")
+        }
+        try append(marker)
+    }
+
+    /// Deletes the records below an offset, unless an earlier command is still in flight.
+    package func followLogStart(_ offset: Int64) {
+        guard isLeading, min(offset, endOffset) > startOffset, leadership.commands.areSettled else { return }
+        partition.proposeQuietly(RetentionCommand.advanceLogStart(min(offset, endOffset)))
+    }
+
+    private func requireLeadership() throws(StorageError) {
+        guard isLeading, partition.replica.term.leaderEpoch == leaderEpoch else { throw .notLeader(leader: nil) }
+        guard partition.replica.featureLevel >= FeatureLevel.mirrors else { throw .overloaded }
+    }
+
+    // MARK: - Forwarded batches
+
+    /// Whether a producer that the source may not know has yet to retry an earlier batch.
+    package func awaitsEarlierBatch(than batch: AppendBatch) -> Bool { producers.awaitsEarlierBatch(than: batch, leadership) }
+
+    /// Whether a retry may still close a gap in a producer's sequence.
+    package var expectsRetries: Bool { leadership.awaitsEarlier(than: 1, expected: 0, at: partition.environment.clock.now) }
+
+    package func noteForwarded(_ batch: AppendBatch) { producers.noteForwarded(batch) }
+
+    /// Keeps the producer's later batches from overtaking this one, which it will retry.
+    package func noteRejected(_ batch: AppendBatch, with error: StorageError) {
+        producers.noteRejected(batch)
+        if error != .earlierBatchAwaited { producers.expectRetry(leadership) }
+    }
+
+    // MARK: - Reading
+
+    /// Reads committed batches from the log or from tiered storage, beginning with the one that holds or follows an offset.
+    package func read(from offset: Int64, bytesMax: Int, done: @escaping (Result<ByteBuffer, StorageError>) -> Void) {
+        guard isLeading else { return done(.failure(.notLeader(leader: nil))) }
+        guard offset >= startOffset else { return done(.failure(.offsetOutOfRange(logStart: startOffset, logEnd: endOffset))) }
+        func run(_ search: LogSearch) {
+            guard isLeading else { return done(.failure(.notLeader(leader: nil))) }
+            partition.runSearch(search) { [endOffset] search throws(RecordLogError) in
+                try search.read(from: offset, upTo: endOffset, maxBytes: bytesMax, minOneBatch: true).bytes()
+            } done: {
+                done($0.mapError { StorageError($0) })
+            }
+        }
+        guard offset < partition.log.startOffset, let object = partition.image.archive.segment(holding: offset) else {
+            return run(partition.log.search(from: offset))
+        }
+        partition.view.findOrDownload(object) { copy in
+            switch copy {
+            case .success(let copy): run(partition.search(in: copy))
+            case .failure(let error): done(.failure(error))
+            }
+        }
+    }
+}
