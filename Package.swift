@@ -144,7 +144,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes, deque,
+                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes,
+                deque,
             ]),
         module(
             "Mirror",
@@ -201,7 +202,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
+                metrics,
             ]),
         module(
             "Simulator",
@@ -291,6 +293,12 @@ let package = Package(
         tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
         tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
+        tests(
+            "MirrorTests",
+            [
+                "Mirror", "ClusterMetadata", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords", "Node",
+                "NodeFixtures", "RecordLog", "Simulator", "Storage", bytes,
+            ]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
         tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
         tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Coordination
 package import Environment
+import Mirror
 package import Gateway
 import Journal
 import KafkaProtocol
@@ -39,6 +40,7 @@ package final class Node: Sendable {
     let elections: ElectionLog
     /// What all cores have transferred under Kafka's replication throttles.
     let throttled = (sent: ByteDebt(), fetched: ByteDebt())
+    let mirrorRates = MirrorRates()
     /// The node's current health problems.
     package let problems = NodeProblems()
     /// Checks that the advertised addresses reach their nodes.

@@ -1,6 +1,7 @@
 import ClusterMetadata
 package import Environment
 package import Gateway
+package import Mirror
 package import Replication
 package import Storage
 import TieredStorage
@@ -29,6 +30,9 @@ package final class NodeCore: CoreBody {
     private let steering: ReplicaSteering
     /// Nil until the node uses the schema registry, and on all cores but the home core. It runs on timers, and needs no turn.
     private(set) var registry: RegistryHost?
+    /// Nil until the cluster has a mirrored topic. It runs on timers too.
+    package private(set) var mirrors: MirrorHost?
+    private let mirrorRates: MirrorRates
 
     package var index: Int { context.index }
     package var replication: ReplicationCore { context.replication }
@@ -44,6 +48,7 @@ package final class NodeCore: CoreBody {
         let context = CoreContext(index, of: node)
         let isHome = context.isHome
         self.context = context
+        mirrorRates = node.mirrorRates
 
         opener = ReplicaOpener(context, history: node.history, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
@@ -135,6 +140,7 @@ package final class NodeCore: CoreBody {
                 ]),
         ])
 
+        engine.observeMirrorRoles { [unowned self] in startMirrors().roleChanged($0) }
         try metadata?.open()
         let image = node.metadataCheckpoint?.image ?? MetadataImage()
         replication.featureLevel = image.featureLevel
@@ -161,7 +167,17 @@ package final class NodeCore: CoreBody {
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged { replication.featureLevel = image.featureLevel }
         services.metadataChanged(delta, image)
+        (delta.topicsMirrored.isEmpty ? mirrors : startMirrors())?.metadataChanged(delta)
         loadRegistry(of: image)
+    }
+
+    private func startMirrors() -> MirrorHost {
+        if let mirrors { return mirrors }
+        let host = MirrorHost(
+            node: context.nodeID, gateway: gateway, engine: engine, connector: context.configuration.sourceConnector, rates: mirrorRates,
+            pacing: context.configuration.mirrorPacing, limits: context.limits)
+        mirrors = host
+        return host
     }
 
     func startRegistry() -> RegistryHost {

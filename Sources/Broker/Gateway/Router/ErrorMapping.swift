@@ -27,7 +27,7 @@ extension ErrorCode {
             case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError
             // Consumers report this one to the application, instead of retrying silently for ever.
             case .recordsLost: .corruptMessage
-case .notForwarded(let code, _): code
+            case .notForwarded(let code, _): code
             case .fencedLeaderEpoch: .fencedLeaderEpoch
             case .unknownLeaderEpoch: .unknownLeaderEpoch
             }

@@ -21,6 +21,8 @@ final class MirrorLeader: MirrorLeading {
     /// The query for the source's end that a drain or the watch has made, and its result.
     private var endQuery: (version: UInt64, attempt: Int, end: Int64?)?
     private var lagSavedAt: Instant
+    /// False once the promotion is complete, so that the link costs the partition's producers nothing.
+    private var needsEntries = true
 
     init(_ partition: MirroredPartition) {
         (self.partition, copier, forwarder) = (partition, PartitionCopier(partition), WriteForwarder(partition))
@@ -31,10 +33,17 @@ final class MirrorLeader: MirrorLeading {
     private var log: PartitionMirror { partition.log }
     private var order: MirrorOrder { partition.order }
 
+    /// The link is deleted, and the partition is an ordinary one.
+    var isFinished: Bool { order.link.isEmpty && !log.isMirror && log.progress?.version == order.version }
+
+    func addTraffic(to sum: inout MirrorTraffic) {
+        sum.copiedBytes += copier.copiedBytes
+        sum.forwardedRecords += forwarder.forwardedRecords
+    }
+
     func end() {
         log.attach(nil)
         forwarder.abandon()
-        forwarder.wakeWaiters()
         copier.reset()
         writeBack?.reset()
         partition.use(nil)
@@ -42,6 +51,13 @@ final class MirrorLeader: MirrorLeading {
 
     func follow(_ newOrder: MirrorOrder) {
         guard newOrder != order else { return }
+        // A partition that becomes a mirror again knows nothing about its new source.
+        if !log.isMirror || log.progress?.isCopying == false, newOrder.version != order.version,
+            newOrder.step == .copy || newOrder.step == .drain
+        {
+            partition.forgetSource()
+            divergent = nil
+        }
         (partition.order, forwarder.isOpen) = (newOrder, false)
         partition.wake()
     }
@@ -56,26 +72,38 @@ final class MirrorLeader: MirrorLeading {
 
     func entriesApplied() { if needsEntries { partition.wake() } }
 
-    /// False once the promotion is complete, so that the link costs the partition's producers nothing.
-    private var needsEntries = true
-
     // MARK: - Steps
 
     func advance() {
         guard log.isLeading, nextEpoch == nil else { return }
-        defer { forwarder.wakeWaiters() }
         forwarder.isOpen = false
         needsEntries = log.isMirror || order.aftercare == .writeBack
         let progress = log.progress
         if log.isMirror || order.aftercare != .writeBack { writeBack.take()?.reset() }
         if let progress, progress.phase == .cutOff { return promote(progress) }
         // This node's metadata may be older than the previous leader's.
-        guard order.version >= progress?.version ?? 0 else { return partition.note("the leader's metadata is older than its log") }
+        guard order.version >= progress?.version ?? 0 else { return copier.reset() }
         switch (order.step, log.isMirror) {
         case (.copy, true), (.drain, true): copy(progress.flatMap { $0.isCopying ? $0 : nil })
-        case (.promote, true), (.forcePromotion, true): cutOff(progress.flatMap { $0.isCopying ? $0 : nil })
-        case (_, false): if let progress { careForSource(progress) }
+        case (_, true): cutOff(progress.flatMap { $0.isCopying ? $0 : nil })
+        // The partition's settings are about to follow the metadata.
+        case (.copy, false), (.drain, false): break
+        case (.yield, false): enter(.yielding)
+        case (.resume, false): enter(.local)
+        case (.promote, false), (.forcePromotion, false):
+            guard let progress else { return }
+            enter(.promoted)
+            careForSource(progress)
         }
+    }
+
+    /// Logs a phase that needs no preparation.
+    private func enter(_ phase: MirrorProgress.Phase) {
+        guard log.progress?.phase != phase || log.progress?.version != order.version else { return }
+        var next = log.progress ?? MirrorProgress(phase, version: order.version)
+        (next.phase, next.version) = (phase, order.version)
+        if !log.isMirror { partition.succeed() }
+        partition.save(next)
     }
 
     private func copy(_ progress: MirrorProgress?) {
@@ -88,15 +116,14 @@ final class MirrorLeader: MirrorLeading {
             return
         }
         if progress?.stop == nil { copier.advance() }
-        guard var progress else {
+        guard let progress else {
             // No leader has drained, so writes need not wait for the first records.
             forwarder.isOpen = order.step == .copy
             return
         }
         let phase: MirrorProgress.Phase = order.step == .drain ? .draining : .copying
         guard progress.phase == phase, progress.version == order.version else {
-            (progress.phase, progress.version) = (phase, order.version)
-            return partition.save(progress)
+            return enter(phase)
         }
         forwarder.isOpen = phase == .copying
         if let offset = progress.divergedAt, progress.savedFile == nil {
@@ -111,7 +138,9 @@ final class MirrorLeader: MirrorLeading {
         max(order.epochMin, partition.sourceEpochMax + 1, hasBegun ? (log.epochs.latest ?? -1) + 1 : 0)
     }
 
-    private func campaign(forEpoch epoch: Int32) { if log.campaign(forEpoch: epoch) { nextEpoch = epoch } else { partition.wakeAfterPause() } }
+    private func campaign(forEpoch epoch: Int32) {
+        if log.campaign(forEpoch: epoch) { nextEpoch = epoch } else { partition.wakeAfterPause() }
+    }
 
     /// Asks once for each order and attempt.
     private func findSourceEnd() {
@@ -134,7 +163,7 @@ final class MirrorLeader: MirrorLeading {
         (next.promotionOffset, next.aborted) = (log.endOffset, log.openTransactions)
         (next.begunAt, next.completeAt) = (partition.wallTime, progress.map { max($0.begunAt, copier.completeAt) } ?? partition.wallTime)
         next.sourceEnd = partition.sourceEnd ?? progress?.sourceEnd ?? -1
-        next.isForced = order.step == .forcePromotion
+        next.isForced = order.step == .forcePromotion || progress?.phase == .copying
         next.epochMin = epochMin(hasBegun: progress != nil)
         // The new epoch also makes running consumers check their positions, which may be past the promotion offset.
         if next.isForced { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
@@ -183,7 +212,8 @@ final class MirrorLeader: MirrorLeading {
         // An idle partition logs rarely, so that its Raft group can sleep.
         let period = max(pacing.metadataInterval.milliseconds, min(3_600_000, (log.tombstoneMilliseconds ?? .max) / 4))
         let isOutdated = completeAt - progress.completeAt >= (end > progress.sourceEnd ? pacing.metadataInterval.milliseconds : period)
-        let hasFinishedFirstCopy = log.tombstoneMilliseconds != nil && progress.completeAt <= progress.begunAt && completeAt > progress.begunAt
+        let hasFinishedFirstCopy =
+            log.tombstoneMilliseconds != nil && progress.completeAt <= progress.begunAt && completeAt > progress.begunAt
         guard hasNewLag || isOutdated || hasFinishedFirstCopy else { return }
         (progress.sourceEnd, progress.completeAt, lagSavedAt) = (end, completeAt, partition.now)
         partition.save(progress)
@@ -192,7 +222,8 @@ final class MirrorLeader: MirrorLeading {
     // MARK: - The report
 
     private func phase(_ progress: MirrorProgress?) -> MirroredPartitionReport.Phase {
-        guard log.isMirror else { return .promoted }
+        if progress?.phase == .yielding { return log.nextOffset == log.endOffset && log.openTransactions.isEmpty ? .drained : .draining }
+        guard log.isMirror else { return order.step == .copy || order.step == .drain ? .starting : .promoted }
         if progress?.phase == .cutOff { return .promoting }
         if partition.isRecreated || progress?.stop != nil { return .stopped }
         guard let progress else { return .starting }
@@ -205,7 +236,7 @@ final class MirrorLeader: MirrorLeading {
         var report = MirroredPartitionReport(
             link: order.link, topic: partition.key.topic, partition: partition.key.index, group: log.group, leaderEpoch: log.leaderEpoch)
         // After a demotion, the progress is at first that of the earlier link.
-        let progress = log.progress.flatMap { log.isMirror && $0.phase == .promoted ? nil : $0 }
+        let progress = log.progress.flatMap { log.isMirror && !$0.isCopying && $0.phase != .cutOff ? nil : $0 }
         (report.phase, report.version) = (phase(progress), progress?.version ?? 0)
         (report.startOffset, report.endOffset) = (log.startOffset, log.endOffset)
         report.sourceEndOffset = partition.sourceEnd ?? progress?.sourceEnd ?? -1
@@ -213,8 +244,13 @@ final class MirrorLeader: MirrorLeading {
         if let (text, since) = partition.trouble ?? (log.isMirror ? forwarder.denial : nil) {
             (report.trouble, report.troubleAge) = (text, partition.now - since)
         }
+        if order.version < report.version { report.trouble = "the leader's metadata is older than its log" }
         if let stop = progress?.stop { report.trouble = stop + (divergent?.failure.map { ", and \($0)" } ?? "") }
-        if let progress, !progress.isCopying { describePromotion(progress, in: &report) } else { describeCopy(progress, in: &report) }
+        if let progress, progress.phase == .cutOff || progress.phase == .promoted {
+            describePromotion(progress, in: &report)
+        } else if log.isMirror {
+            describeCopy(progress, in: &report)
+        }
         for (id, state) in log.producerStates where id < WriteBack.producerIDMin {
             report.highestProducerID = max(report.highestProducerID, id)
             if state.transactionStart != nil { report.openTransactions += 1 }

@@ -56,7 +56,9 @@ enum MirroredBatches {
             let attributes = RecordBatchAttributes(rawValue: message.getInteger(at: magicPosition, as: Int16.self) ?? 0)
             for record in try MessageSet.records(in: message, limit: limit) where record.offset >= offset {
                 var options = RecordBatchBuilder.Options()
-                (options.baseOffset, options.codec, options.timestampType) = (record.offset, attributes.codec ?? .none, attributes.timestampType)
+                (options.baseOffset, options.codec, options.timestampType) = (
+                    record.offset, attributes.codec ?? .none, attributes.timestampType
+                )
                 if options.timestampType == .logAppendTime { options.maxTimestamp = record.timestamp }
                 let current = builder.options
                 if builder.isEmpty || record.offset - current.baseOffset != builder.recordCount || options.codec != current.codec

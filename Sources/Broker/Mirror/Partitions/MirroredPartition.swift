@@ -69,7 +69,9 @@ final class MirroredPartition {
     var now: Instant { host.runtime.now }
     var wallTime: Int64 { host.runtime.environment.clock.wallTime.milliseconds }
 
-    func report(_ level: LogLevel, _ text: String) { host.runtime.environment.log(level, "mirror \(order.link), partition \(key): \(text)") }
+    func report(_ level: LogLevel, _ text: String) {
+        host.runtime.environment.log(level, "mirror \(order.link), partition \(key): \(text)")
+    }
 
     /// Has the leader take its next step soon.
     func wake() { host.wake(log.group) }
@@ -90,7 +92,10 @@ final class MirroredPartition {
     func save(_ progress: MirrorProgress) {
         guard !isLogging else { return }
         do throws(StorageError) {
-            try log.propose(progress) { [weak self] in self?.isLogging = false }
+            try log.propose(progress) { [weak self] in
+                self?.isLogging = false
+                self?.wake()
+            }
             isLogging = true
         } catch {
             wakeAfterPause()
@@ -102,6 +107,11 @@ final class MirroredPartition {
     func use(_ newLink: SourceLink?) {
         guard newLink !== link else { return }
         (link, isLookingUp, lookUpAt) = (newLink, false, .origin)
+        change(to: nil)
+    }
+
+    func forgetSource() {
+        (sourceEnd, isRecreated) = (nil, false)
         change(to: nil)
     }
 

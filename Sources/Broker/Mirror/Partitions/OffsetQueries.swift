@@ -57,7 +57,11 @@ final class OffsetQueries {
             .with {
                 $0.name = topic
                 $0.partitions = queries.map { query in
-                    .with { ($0.partitionIndex, $0.currentLeaderEpoch, $0.timestamp) = (query.key.index, query.leaderEpoch, Int64(query.argument)) }
+                    .with {
+                        ($0.partitionIndex, $0.currentLeaderEpoch, $0.timestamp) = (
+                            query.key.index, query.leaderEpoch, Int64(query.argument)
+                        )
+                    }
                 }
             }
         }

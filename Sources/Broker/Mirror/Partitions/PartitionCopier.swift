@@ -21,6 +21,8 @@ final class PartitionCopier {
     private let partition: MirroredPartition
     private var state = State.unchecked
     private var attempt = -1
+    /// Rises with each reset, which makes the results of earlier work void.
+    private var checkCount = 0
     private weak var fetcher: SourceFetcher?
     /// The offset after the fetched batches, and the epoch of the last one.
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
@@ -91,6 +93,7 @@ final class PartitionCopier {
         host.countBuffered(-pendingBytes)
         (pending, pendingBytes, blockedSince, overlap, sourceOffsets) = ([], 0, nil, nil, nil)
         (state, attempt) = (.unchecked, partition.attempt)
+        checkCount += 1
     }
 
     func fail(_ reason: String) {
@@ -128,7 +131,7 @@ final class PartitionCopier {
 
     private func query(_ kind: OffsetQueries.Kind, done: @escaping (PartitionCopier, EpochEnd) -> Void) {
         state = .waiting
-        partition.query(kind) { [weak self] found in if let self, case .waiting = state { done(self, found) } }
+        partition.query(kind) { [weak self, checkCount] found in if let self, checkCount == self.checkCount { done(self, found) } }
     }
 
     private func check(_ source: SourceLeader) {
@@ -167,8 +170,8 @@ final class PartitionCopier {
 
     private func readLastBatch() {
         state = .waiting
-        log.read(from: log.endOffset - 1, bytesMax: 1) { [weak self, attempt] result in
-            guard let self, attempt == partition.attempt, case .waiting = state else { return }
+        log.read(from: log.endOffset - 1, bytesMax: 1) { [weak self, checkCount] result in
+            guard let self, attempt == partition.attempt, checkCount == self.checkCount else { return }
             do {
                 (overlap, state) = (try RecordBatch.all(in: result.get()).first?.header, .fetching)
                 partition.wake()
@@ -220,9 +223,9 @@ final class PartitionCopier {
         host.countBuffered(records.readableBytes)
         host.runtime.runOnLane(host.runtime.environment.largeBatchLane) { [offset = cursor.offset, limit = host.batchBytesMax] _ in
             Result { () throws(RecordsError) in try MirroredBatches.converted(records, from: offset, limit: limit) }
-        } done: { [weak self, unowned host, attempt] converted in
+        } done: { [weak self, unowned host, checkCount] converted in
             host.countBuffered(-records.readableBytes)
-            guard let self, attempt == partition.attempt, case .waiting = state else { return }
+            guard let self, attempt == partition.attempt, checkCount == self.checkCount else { return }
             (state, overlap) = (.fetching, nil)
             accept(converted, offsets, sentAt: sentAt)
         }

@@ -91,7 +91,9 @@ final class SourceLink {
     private func leader(of key: SourcePartition, in topic: Topic?) -> Result<SourceLeader, SourceFailure> {
         guard let topic, topic.code.isNone else { return .failure(SourceFailure(topic?.code, to: .metadata)) }
         guard let leader = topic.leaders[key.index] else { return .failure(SourceFailure(.unknownTopicOrPartition, to: .metadata)) }
-        guard broker(leader.broker) != nil else { return .failure(SourceFailure(.unreachable, "the partition has no leader on the source")) }
+        guard broker(leader.broker) != nil else {
+            return .failure(SourceFailure(.unreachable, "the partition has no leader on the source"))
+        }
         guard leader.epoch <= MirroredBatches.epochMax else {
             return .failure(SourceFailure(.unsupported, "the source's leader epoch \(leader.epoch) leaves no room for higher ones"))
         }

@@ -73,7 +73,7 @@ final class SourceProducer {
             for write in writes {
                 write.done(response.map { _ in results[write.key] ?? .with { $0.errorCode = .requestTimedOut } })
             }
-            let failed = writes.map(\.key).filter { results[$0]?.errorCode.isRetriable ?? true }
+            let failed = writes.map(\.key).filter { results[$0]?.errorCode.retriable ?? true }
             if !failed.isEmpty { self?.failWaiting(of: Set(failed)) }
         }
     }

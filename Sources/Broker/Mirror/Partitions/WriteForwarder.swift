@@ -47,25 +47,16 @@ final class WriteForwarder {
     }
 
     var isIdle: Bool { flights.isEmpty }
+    private var isReadOnly: Bool { !partition.order.forwardsWrites && partition.order.step == .copy }
     private var log: PartitionMirror { partition.log }
-
-    /// Whether a batch has had to wait since the last call.
-    private var hasWaiters = false
-
-    /// The queues ask again only in a turn of the core.
-    func wakeWaiters() {
-        if hasWaiters { partition.host.requestTurn() }
-        hasWaiters = false
-    }
 
     func holds(_ batch: AppendBatch) -> Bool {
         let (now, holdMax) = (partition.now, partition.host.pacing.holdMax)
-        guard !batch.isTransactional, now >= rejectsUntil else { return false }
+        guard !batch.isTransactional, !isReadOnly, now >= rejectsUntil else { return false }
         if canSend(batch), isTrusted(at: now) { return false }
         let since = held.flatMap { now - $0.last < holdMax * 2 ? $0.since : nil } ?? now
         held = (since, now)
         guard now - since < holdMax || canSend(batch) && isConfirming else { return false }
-        hasWaiters = true
         if now - since < holdMax { partition.wake(at: since + holdMax) }
         return true
     }
@@ -106,6 +97,8 @@ final class WriteForwarder {
             let reason = "Topic \(partition.key.topic) is a mirror, and accepts transactions only after `martlet mirror promote`"
             return done(.failure(.notForwarded(.invalidTxnState, reason: reason)))
         }
+        // The error is retriable, so that producers which a failover has sent here go on after the promotion.
+        guard !isReadOnly else { return reject(batch, unavailable("its link is read-only until `martlet mirror promote`"), done) }
         guard partition.now >= rejectsUntil, canSend(batch), let source = partition.source,
             let producer = partition.link?.broker(source.broker)?.producer
         else { return reject(batch, unavailable(partition.trouble?.text ?? "its writes are paused"), done) }
@@ -161,13 +154,14 @@ final class WriteForwarder {
         case .outOfOrderSequenceNumber where log.expectsRetries:
             if let flight = land(number) { reject(flight.batch, .earlierBatchAwaited, flight.done) }
         case .notEnoughReplicas: fail(number, unavailable(text))
-        case _ where code.isRetriable && code != .corruptMessage:
+        case _ where code.retriable && code != .corruptMessage:
             if attempt == partition.attempt { partition.fail(text) }
             // A leader that is deposed while it waits for its followers responds with NOT_LEADER_OR_FOLLOWER too.
             fail(number, .outcomeUnknown)
         default:
             if code == .topicAuthorizationFailed || code == .clusterAuthorizationFailed { denial = (text, denial?.since ?? partition.now) }
-            land(number)?.done(.failure(.notForwarded(code, reason: "The topic is a mirror, and \(text)\(message.map { ": \($0)" } ?? "")")))
+            land(number)?.done(
+                .failure(.notForwarded(code, reason: "The topic is a mirror, and \(text)\(message.map { ": \($0)" } ?? "")")))
         }
     }
 

@@ -1,6 +1,7 @@
 package import Environment
 package import Gateway
 package import GroupCoordinator
+package import Mirror
 package import Replication
 package import TransactionCoordinator
 
@@ -19,6 +20,8 @@ package struct CoreReport: Sendable {
     package var rebalanceSyncs: DurationHistogram
     /// One report for each share group in each partition that this core leads.
     package var shares: [SharePartitionReport]
+    package var mirrors: [MirroredPartitionReport]
+    package var mirrorTraffic: [String: MirrorTraffic]
 }
 
 extension NodeCore {
@@ -33,6 +36,6 @@ extension NodeCore {
             selfRepair: selfRepairCounts,
             rebalanceJoins: coordinators.rebalances.joins,
             rebalanceSyncs: coordinators.rebalances.syncs,
-            shares: gateway.shareLeaders.reports)
+            shares: gateway.shareLeaders.reports, mirrors: mirrors?.reports ?? [], mirrorTraffic: mirrors?.traffic ?? [:])
     }
 }

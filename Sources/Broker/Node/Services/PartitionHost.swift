@@ -1,6 +1,7 @@
 import Algorithms
 import ClusterMetadata
 import Environment
+import Mirror
 import Gateway
 import Journal
 import KafkaProtocol
@@ -231,7 +232,7 @@ final class PartitionHost: CoreService {
         let origin = ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))
         let replica = try opener.add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
-            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
+            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? Term(UInt64(image.mirrors[topic.id].map(MirrorHost.firstEpoch) ?? 0)))
         partition.replica = replica
         selfRepair.segments.watch(partition)
         let first = LeaderChoice(context.replication).firstCandidate(among: record.replicas)

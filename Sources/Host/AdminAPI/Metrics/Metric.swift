@@ -32,6 +32,7 @@ extension Metric {
         Section(title: "Node", metrics: node), Section(title: "Clients", metrics: clients),
         Section(title: "Consumer groups", metrics: groups),
         Section(title: "Share groups", metrics: ShareGroupMetrics.all),
+        Section(title: "Mirrors", metrics: MirrorMetrics.all),
         Section(title: "Transactions", metrics: transactions),
         Section(title: "Topics", metrics: topics), Section(title: "Replication", metrics: replication),
         Section(title: "Process", metrics: process), Section(title: "Log and admin HTTP", metrics: reported),

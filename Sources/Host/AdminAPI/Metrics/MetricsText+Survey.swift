@@ -30,6 +30,7 @@ extension MetricsText {
         var omitted = writeQuotas(survey, seriesMax: seriesMax)
         omitted += writeGroups(survey, seriesMax: seriesMax)
         omitted += ShareGroupMetrics.write(survey, into: &self, seriesMax: seriesMax)
+        omitted += MirrorMetrics.write(survey, into: &self, seriesMax: seriesMax)
         writeTransactions(survey)
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)

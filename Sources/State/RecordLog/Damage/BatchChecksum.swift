@@ -1,5 +1,5 @@
 import Environment
-import KafkaRecords
+package import KafkaRecords
 
 /// What replicas compare of a batch. Compaction keeps all of it but the checksum.
 package struct BatchChecksum: Hashable, Sendable {
@@ -15,7 +15,7 @@ package struct BatchChecksum: Hashable, Sendable {
         (self.isTransactional, self.crc) = (isTransactional, crc)
     }
 
-    init(_ header: RecordBatchHeader) {
+    package init(_ header: RecordBatchHeader) {
         let isOriginal = Int64(header.recordCount) == header.nextOffset - header.baseOffset && !header.hasDeleteHorizon
         self.init(
             offsets: header.baseOffset..<header.nextOffset, leaderEpoch: header.partitionLeaderEpoch, producerID: header.producerID,

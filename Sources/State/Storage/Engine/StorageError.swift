@@ -41,8 +41,8 @@ package enum StorageError: Error, Equatable, Sendable {
     case corrupt(String)
     /// The requested records are damaged here, and no replica or archived object has them intact. Not retriable.
     case recordsLost(Range<Int64>)
-/// A mirror cannot forward the batch, or its source has rejected it.
-indirect case notForwarded(ErrorCode, reason: String)
+    /// A mirror cannot forward the batch, or its source has rejected it.
+    indirect case notForwarded(ErrorCode, reason: String)
 
     /// The error's message, or the name of the case if it has none.
     package var cause: String {

@@ -20,7 +20,7 @@ extension Partition: StateMachine {
                 guard entry.kind == .empty else { continue }
                 guard flush(&batches, upTo: position, &applied) else { return applied }
                 // A mirror has only its source's epochs.
-if !state.image.mirror.isActive { state.log.beginEpoch(entry.term.leaderEpoch) }
+                if !state.image.mirror.isActive { state.log.beginEpoch(entry.term.leaderEpoch) }
                 // The entry counts as applied even if the batches after it find the disk full.
                 applied = position + 1
                 continue
@@ -44,7 +44,7 @@ if !state.image.mirror.isActive { state.log.beginEpoch(entry.term.leaderEpoch) }
         guard flush(&batches, upTo: entries.count, &applied) else { return applied }
         state.waiters.wake(below: state.highWatermark, stable: state.lastStableOffset)
         if let leadership = state.leadership {
-leadership.mirror?.entriesApplied()
+            leadership.mirror?.entriesApplied()
             retention.proposeRollIfDue()
             if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
         }
@@ -74,7 +74,7 @@ leadership.mirror?.entriesApplied()
         case .archive(let command): return command.replay(entry, in: state)
         case .publishing(let command): command.replay(in: state)
         case .shares(let command): command.replay(in: state)
-case .mirror(let command): command.replay(entry, in: state)
+        case .mirror(let command): command.replay(entry, in: state)
         }
         return true
     }
@@ -113,11 +113,11 @@ case .mirror(let command): command.replay(entry, in: state)
         state.changeRole(to: .removed)
         state.waiters.wakeAll()
         announceRole()
-}
+    }
 
-private func announceRole() {
-if !state.image.shares.isEmpty { state.observer?.shareRoleChanged(group) }
-if state.isMirror || state.image.mirror.progress != nil { state.observer?.mirrorRoleChanged(group) }
+    private func announceRole() {
+        if !state.image.shares.isEmpty { state.observer?.shareRoleChanged(group) }
+        if state.settings.isLinked || state.image.mirror.progress != nil { state.observer?.mirrorRoleChanged(group) }
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {

@@ -48,10 +48,12 @@ package final class Partition {
     package var retention: PartitionRetention { PartitionRetention(partition: state) }
     package var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
     package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
-/// Whether the partition copies its records from a source, and is not promoted yet.
-package var isMirror: Bool { state.isMirror }
-/// nil unless this replica leads.
-package var mirror: PartitionMirror? { state.leadership.map { PartitionMirror(partition: state, producers: producers, leadership: $0) } }
+    /// Whether the partition copies its records from a source, and is not promoted yet.
+    package var isMirror: Bool { state.isMirror }
+    /// nil unless this replica leads.
+    package var mirror: PartitionMirror? {
+        state.leadership.map { PartitionMirror(partition: state, producers: producers, leadership: $0) }
+    }
     package var inspector: PartitionInspector { PartitionInspector(partition: state.view) }
 
     /// nil if the partition does not use tiered storage.

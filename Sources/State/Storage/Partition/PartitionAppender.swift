@@ -21,7 +21,7 @@ struct PartitionAppender {
     /// See ``StorageEngine/isBusy(for:in:)``.
     func isBusy(for batch: AppendBatch) -> Bool {
         guard let leadership = partition.leadership else { return false }
-if partition.isMirror { return leadership.mirror?.holds(batch) ?? false }
+        if partition.isMirror { return leadership.mirror?.holds(batch) ?? false }
         // Batches leave some room for transaction markers and commands.
         let bytes = max(batch.bytes.readableBytes, leadership.appends.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
         switch partition.replica.obstacle(toProposing: bytes) {
@@ -36,10 +36,14 @@ if partition.isMirror { return leadership.mirror?.holds(batch) ?? false }
     func append(_ batch: AppendBatch, done: @escaping Completion) {
         do throws(StorageError) {
             let leadership = try partition.requireLeadership(currentLeaderEpoch: batch.currentLeaderEpoch)
-if partition.isMirror {
-guard let mirror = leadership.mirror else { throw .overloaded }
-return mirror.forward(batch, done: done)
-}
+            if partition.isMirror {
+                guard let mirror = leadership.mirror else { throw .overloaded }
+                return mirror.forward(batch, done: done)
+            }
+            if partition.image.mirror.isYielding, producers.openOffsets(of: batch.producerID) == nil {
+                producers.expectRetry(leadership)
+                throw .overloaded
+            }
             switch try producers.validate(batch, leadership) {
             case .append: try propose(batch, leadership, done)
             case .duplicate(let original): respondToRetry(of: original, leadership, done)
@@ -152,12 +156,12 @@ struct PendingAppends {
         add(recordCount: 1, at: index, done: done)
     }
 
-mutating func addMirrored(_ header: RecordBatchHeader, at index: LogIndex, _: PartitionMirror.WriteKey) {
-inFlight.append(InFlight(index: index, baseOffset: header.baseOffset, done: []))
-nextOffset = header.nextOffset
-}
+    mutating func addMirrored(_ header: RecordBatchHeader, at index: LogIndex, _: PartitionMirror.WriteKey) {
+        inFlight.append(InFlight(index: index, baseOffset: header.baseOffset, done: []))
+        nextOffset = header.nextOffset
+    }
 
-mutating func skip(to offset: Int64, _: PartitionMirror.WriteKey) { nextOffset = max(nextOffset, offset) }
+    mutating func skip(to offset: Int64, _: PartitionMirror.WriteKey) { nextOffset = max(nextOffset, offset) }
 
     mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { nextOffset = end }
 

@@ -15,7 +15,7 @@ enum PartitionEntry: Equatable, Sendable {
     case archive(ArchivingCommand)
     case publishing(PublishingCommand)
     indirect case shares(ShareCommand)
-indirect case mirror(MirrorCommand)
+    indirect case mirror(MirrorCommand)
 
     /// The batch that the entry appends to the log, if any.
     var batch: ByteBuffer? {
@@ -39,7 +39,7 @@ indirect case mirror(MirrorCommand)
         case .archive(let command): command.frame.encoded
         case .publishing(let command): command.frame.encoded
         case .shares(let command): command.frame.encoded
-case .mirror(let command): command.frame.encoded
+        case .mirror(let command): command.frame.encoded
         }
     }
 
@@ -64,7 +64,7 @@ case .mirror(let command): command.frame.encoded
         if let command = ArchivingCommand(frame) { return .archive(command) }
         if let command = PublishingCommand(frame) { return .publishing(command) }
         if let command = ShareCommand(frame) { return .shares(command) }
-if let command = MirrorCommand(frame) { return .mirror(command) }
+        if let command = MirrorCommand(frame) { return .mirror(command) }
         return nil
     }
 }

@@ -15,7 +15,7 @@ package struct PartitionImage: Hashable, Sendable {
     var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
     var shares = DeliveryTable()
-var mirror = MirrorSection()
+    var mirror = MirrorSection()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
     /// cluster's level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
@@ -44,7 +44,7 @@ var mirror = MirrorSection()
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
         producers.endTransaction(of: marker, serial: serial)
-if commits { mirror.noteCommit(marker) }
+        if commits { mirror.noteCommit(marker) }
         requireFeatureLevel(FeatureLevel.transactions)
     }
 
@@ -67,7 +67,7 @@ extension PartitionImage {
     package func encoded(at level: FeatureLevel) -> ByteBuffer {
         // A partition without share groups or a mirror keeps the format without their section.
         var level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
-if mirror.progress != nil { level = FeatureLevel.mirrors }
+        if mirror.progress != nil { level = FeatureLevel.mirrors }
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
@@ -76,7 +76,7 @@ if mirror.progress != nil { level = FeatureLevel.mirrors }
         archive.encode(into: &buffer, at: level)
         publishing.encode(into: &buffer, at: level)
         if level >= FeatureLevel.shareGroups { shares.encode(into: &buffer) }
-mirror.encode(into: &buffer)
+        mirror.encode(into: &buffer)
         return buffer
     }
 
@@ -90,7 +90,7 @@ mirror.encode(into: &buffer)
             let archive = PartitionArchive(reading: &bytes, at: level),
             let publishing = PublishingProgress(reading: &bytes, at: level),
             let shares = level >= FeatureLevel.shareGroups ? DeliveryTable(reading: &bytes) : DeliveryTable(),
-let mirror = level >= FeatureLevel.mirrors ? MirrorSection(reading: &bytes) : MirrorSection(),
+            let mirror = level >= FeatureLevel.mirrors ? MirrorSection(reading: &bytes) : MirrorSection(),
             bytes.readableBytes == 0
         else { return nil }
         featureLevel = level
@@ -101,6 +101,6 @@ let mirror = level >= FeatureLevel.mirrors ? MirrorSection(reading: &bytes) : Mi
         self.archive = archive
         self.publishing = publishing
         self.shares = shares
-self.mirror = mirror
+        self.mirror = mirror
     }
 }

@@ -38,8 +38,8 @@ final class PartitionLeadership {
     let inheritedEnd: Int64
     /// nil until the partition uses tiered storage. The ``Partition`` owns it.
     private(set) weak var archiver: (any PartitionArchiving)?
-/// nil unless the topic has a link.
-var mirror: (any MirrorLeading)?
+    /// nil unless the topic has a link.
+    var mirror: (any MirrorLeading)?
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)
@@ -55,8 +55,8 @@ var mirror: (any MirrorLeading)?
 
     func setArchiver(_ archiver: (any PartitionArchiving)?, _: Partition.WriteKey) { self.archiver = archiver }
 
-/// This node was also the previous leader, so no batch has gone to another node in between.
-func resume(after previous: PartitionLeadership) { tookOver = previous.tookOver }
+    /// This node was also the previous leader, so no batch has gone to another node in between.
+    func resume(after previous: PartitionLeadership) { tookOver = previous.tookOver }
 
     func failProposals(with error: StorageError) {
         for batch in appends.inFlight { for done in batch.done { done(.failure(error)) } }

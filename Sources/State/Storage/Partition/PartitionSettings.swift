@@ -29,10 +29,12 @@ package struct PartitionSettings: Hashable, Sendable {
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place: ArchivePlace
     package var objects = Objects.own
+    /// Whether the topic is or was part of a link to another cluster.
+    package var isLinked = false
     /// Set if the topic was restored under another name than ``place`` has.
     package var newName: String?
-/// The metadata's version when the topic last became a mirror; 0 if it has no link.
-package var mirroredSince: UInt64 = 0
+    /// The serial of the state with which the topic last became a mirror; 0 if it is none.
+    package var mirroredSince: UInt64 = 0
 
     package var topicName: String { newName ?? place.topic }
 

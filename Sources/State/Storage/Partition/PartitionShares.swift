@@ -17,7 +17,9 @@ package struct PartitionShares {
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
     /// The records below this offset are only in tiered storage.
     package var localStart: Int64 { partition.log.startOffset }
-    package var mayHaveGaps: Bool { partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil }
+    package var mayHaveGaps: Bool {
+        partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil
+    }
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 
     /// - Parameter maySearch: if false, the lookup never blocks, and may give an approximate time.

@@ -79,10 +79,10 @@ final class PartitionState {
         _modify { yield &image.shares }
     }
 
-subscript(mirror _: MirrorCommand.WriteKey) -> MirrorSection {
-get { image.mirror }
-_modify { yield &image.mirror }
-}
+    subscript(mirror _: MirrorCommand.WriteKey) -> MirrorSection {
+        get { image.mirror }
+        _modify { yield &image.mirror }
+    }
 
     subscript(publishing _: PublishingCommand.WriteKey) -> PublishingProgress {
         get { image.publishing }
@@ -154,8 +154,8 @@ _modify { yield &image.mirror }
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
     var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
 
-/// Whether only records from a source may be appended. Either the metadata or the log may be the first to say so.
-var isMirror: Bool { image.mirror.isActive || settings.mirroredSince > image.mirror.version }
+    /// Whether only records from a source may be appended. Either the metadata or the log may be the first to say so.
+    var isMirror: Bool { image.mirror.isActive || settings.mirroredSince > image.mirror.version }
 
     // MARK: - Role
 

@@ -235,7 +235,7 @@ final class PendingProduce {
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
             case .outcomeUnknown: request.context.isInDoubt = true
-case .notForwarded(_, let reason): response.responses[place.0].partitionResponses[place.1].errorMessage = reason
+            case .notForwarded(_, let reason): response.responses[place.0].partitionResponses[place.1].errorMessage = reason
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:
                 addLogStart(of: group, at: place)
             // With a log start offset, the Java client could take UNKNOWN_PRODUCER_ID for retention, and restart its sequence at 0.

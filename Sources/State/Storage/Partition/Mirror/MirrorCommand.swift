@@ -59,7 +59,8 @@ struct MirrorSection: Hashable, Sendable {
 
     /// nil if the partition has never been a mirror.
     var progress: MirrorProgress? { content.first?.progress }
-    var isActive: Bool { !content.isEmpty && content[0].progress.phase != .promoted }
+    var isActive: Bool { !content.isEmpty && (content[0].progress.isCopying || content[0].progress.phase == .cutOff) }
+    var isYielding: Bool { !content.isEmpty && content[0].progress.phase == .yielding }
     var version: UInt64 { content.isEmpty ? 0 : content[0].progress.version }
     /// The offset of a forced promotion; -1 without one.
     var forcedAt: Int64 { !content.isEmpty && content[0].progress.isForced ? content[0].progress.promotionOffset : -1 }

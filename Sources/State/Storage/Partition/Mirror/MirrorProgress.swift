@@ -9,10 +9,14 @@ package struct MirrorProgress: Hashable, Sendable {
         /// No leader copies records any more. It remains to raise the epoch, and to abort the open transactions.
         case cutOff
         case promoted
+        /// The partition is no mirror yet, but accepts only the rest of its open transactions.
+        case yielding
+        /// It has yielded, and accepts all writes again.
+        case local
     }
 
     package var phase: Phase
-    /// The version of the metadata that asked for the phase.
+    /// The serial of the topic state that asked for the phase.
     package var version: UInt64
     /// Where the copy began.
     package var firstOffset: Int64 = 0

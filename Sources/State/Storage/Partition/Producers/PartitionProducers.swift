@@ -65,8 +65,8 @@ package final class PartitionProducers {
             switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: batch.lastSequence) {
             case .append: break
             case .duplicate(let original): return .duplicate(original)
-case .outOfOrder(let expected) where mayHaveLostBatches(known) && ProducerState.isAhead(batch.baseSequence, of: expected):
-if awaitsEarlierBatch(than: batch, leadership) { throw .earlierBatchAwaited }
+            case .outOfOrder(let expected) where mayHaveLostBatches(known) && ProducerState.isAhead(batch.baseSequence, of: expected):
+                if awaitsEarlierBatch(than: batch, leadership) { throw .earlierBatchAwaited }
             case .outOfOrder(let expected):
                 if ProducerState.isAhead(expected, of: batch.baseSequence), let original = overtakenOriginal(of: batch, known) {
                     return .duplicate(original)
@@ -82,8 +82,8 @@ if awaitsEarlierBatch(than: batch, leadership) { throw .earlierBatchAwaited }
         return .append
     }
 
-/// Whether the producer has written nothing since a forced promotion. The source may have acknowledged batches that never came here.
-private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.forcedAt }
+    /// Whether the producer has written nothing since a forced promotion. The source may have acknowledged batches that never came here.
+    private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.forcedAt }
 
     /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
     private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
@@ -149,7 +149,9 @@ private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOf
     }
 
     func noteRejected(_ batch: AppendBatch) {
-        guard batch.producerID >= 0, partition.isMirror || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true, partition.mutant != .refusedBeginningForgotten else {
+        guard batch.producerID >= 0, partition.isMirror || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true,
+            partition.mutant != .refusedBeginningForgotten
+        else {
             return
         }
         refusedBeginnings.note(
@@ -178,7 +180,7 @@ private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOf
         leadership.producers.pending[end.producerID] = state
     }
 
-func noteForwarded(_ batch: AppendBatch) { refusedBeginnings.forget(producer: batch.producerID) }
+    func noteForwarded(_ batch: AppendBatch) { refusedBeginnings.forget(producer: batch.producerID) }
 
     func expectRetry(_ leadership: PartitionLeadership) { leadership.producers.refusedAt = partition.environment.clock.now }
 

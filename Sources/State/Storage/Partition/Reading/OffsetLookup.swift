@@ -74,8 +74,8 @@ struct OffsetLookup {
             TimestampSearch(partition: partition.view).findRecord(atOrAfter: timestamp) {
                 respond(to: query, with: $0, localStart: localStart, done)
             }
-case .endOfEpoch(let epoch) where partition.isMirror && epoch >= (hasValidEpochs ? log.epochs.latest ?? 0 : 0):
-done(endOfMirroredEpoch(epoch))
+        case .endOfEpoch(let epoch) where partition.isMirror && epoch >= (hasValidEpochs ? log.epochs.latest ?? 0 : 0):
+            done(endOfMirroredEpoch(epoch))
         case .endOfEpoch(let epoch):
             let end = log.epochs.end(of: epoch, logEnd: partition.highWatermark)
             done(.success(end.map { OffsetOutcome(offset: $0.endOffset, timestamp: -1, leaderEpoch: $0.epoch) } ?? .nothing))
@@ -105,21 +105,21 @@ done(endOfMirroredEpoch(epoch))
 
     private func outcome(at offset: Int64) -> OffsetOutcome {
         OffsetOutcome(offset: offset, timestamp: -1, leaderEpoch: (hasValidEpochs ? log.epochs.epoch(at: offset) : nil) ?? epochAtEnd)
-}
+    }
 
-/// librdkafka validates its position with this epoch. A mirror's next record has an epoch of the source, which is not known yet.
-private var epochAtEnd: Int32 { partition.isMirror ? -1 : partition.leadership?.epoch ?? -1 }
+    /// librdkafka validates its position with this epoch. A mirror's next record has an epoch of the source, which is not known yet.
+    private var epochAtEnd: Int32 { partition.isMirror ? -1 : partition.leadership?.epoch ?? -1 }
 
-/// Until a mirror has reached its source, the log has the epochs of its own leaders.
-private var hasValidEpochs: Bool { !partition.isMirror || partition.image.mirror.isActive }
+    /// Until a mirror has reached its source, the log has the epochs of its own leaders.
+    private var hasValidEpochs: Bool { !partition.isMirror || partition.image.mirror.isActive }
 
-/// The epoch may continue on the source. A consumer that has read further there must not take the mirror's lag for a truncation.
-private func endOfMirroredEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
-let sourceEnd = partition.leadership?.mirror?.sourceEnd
-guard hasValidEpochs, sourceEnd != nil || epoch == log.epochs.latest else { return .failure(.endUnknown) }
-let end = max(partition.highWatermark, sourceEnd ?? partition.image.mirror.progress?.sourceEnd ?? 0)
-return .success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epoch))
-}
+    /// The epoch may continue on the source. A consumer that has read further there must not take the mirror's lag for a truncation.
+    private func endOfMirroredEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
+        let sourceEnd = partition.leadership?.mirror?.sourceEnd
+        guard hasValidEpochs, sourceEnd != nil || epoch == log.epochs.latest else { return .failure(.endUnknown) }
+        let end = max(partition.highWatermark, sourceEnd ?? partition.image.mirror.progress?.sourceEnd ?? 0)
+        return .success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epoch))
+    }
 }
 
 extension OffsetOutcome {

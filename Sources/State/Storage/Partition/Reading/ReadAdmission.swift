@@ -48,7 +48,7 @@ struct ReadAdmission {
         // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
         // end.
         let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
-// So does a consumer that has read further on a mirror's source.
+        // So does a consumer that has read further on a mirror's source.
         guard request.offset >= outcome.logStart, request.offset <= offsetMax || partition.isMirror else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
         return outcome

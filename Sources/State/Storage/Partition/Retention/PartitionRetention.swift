@@ -62,7 +62,7 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-if partition.isMirror { throw .overloaded }
+            if partition.isMirror { throw .overloaded }
             let (start, end) = (partition.logStart, partition.highWatermark)
             let target = offset == -1 ? end : offset
             guard target >= 0, target <= end else { throw .offsetOutOfRange(logStart: start, logEnd: end) }
@@ -88,7 +88,7 @@ if partition.isMirror { throw .overloaded }
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
-if !partition.isMirror, let start = newLogStart(by: retention, at: now) {
+        if !partition.isMirror, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {
