@@ -186,8 +186,10 @@ final class PartitionHost: CoreService {
         let directory = Self.directory(of: group)
         let journaled = opener.unopened.take(group)
         var settings = settings(of: topic, in: image)
-        // The Raft groups of a topic are numbered in the order of its partitions.
-        settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
+        // The Raft groups of a topic are numbered in the order of its partitions, unless a mirror has replaced one.
+        let ordered = topic.partitions.partitioningIndex { $0.group >= group }
+        let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
+        settings.place.partition = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
         // The journal may then lack the first records of a live replica, or the removal of a deleted one.
         let hasLostHistory = history.loss(of: group) == .proven
         let opened: PartitionLog.Opened
