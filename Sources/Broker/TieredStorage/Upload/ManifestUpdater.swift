@@ -165,10 +165,12 @@ final class ManifestUpdater {
         }
         let (logEnd, hasSurveyed, place, isCompacted) =
             (partition.highWatermark, refiller.hasSurveyed, settings.place, settings.compaction != nil)
-        let epochs = partition.log.epochs
+        let (epochs, copyEpochMin) = (partition.log.epochs, settings.copyEpochMin)
         return {
             let stored = try writer.read(from: store)
-            if try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store) {
+            if !stored.isWritten(beforeEpoch: copyEpochMin),
+                try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store)
+            {
                 return .ahead
             }
             if !stored.isOwn, !hasSurveyed {

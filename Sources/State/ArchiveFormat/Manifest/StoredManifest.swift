@@ -21,6 +21,8 @@ package struct StoredManifest: Sendable {
 
     var stamp: ManifestFile.Stamp? { copies.newest?.stamp }
 
+    package func isWritten(beforeEpoch epoch: Int32) -> Bool { stamp.map { $0.rank < epoch } ?? false }
+
     /// Whether the stored manifest has a change that the partition's log does not. Either a later leader has written it, or the partition
     /// has lost committed entries, as after the start from a backup. Blocks.
     /// - Parameters:

@@ -31,6 +31,8 @@ package struct PartitionSettings: Hashable, Sendable {
     package var objects = Objects.own
     /// Whether the topic is or was part of a link to another cluster.
     package var isLinked = false
+    /// What leaders of lower epochs have archived may belong to a copy that a mirror has discarded.
+    package var copyEpochMin: Int32 = 0
     /// Set if the topic was restored under another name than ``place`` has.
     package var newName: String?
     /// The serial of the state with which the topic last became a mirror; 0 if it is none.

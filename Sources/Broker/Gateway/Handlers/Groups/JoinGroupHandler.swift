@@ -1,3 +1,4 @@
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
@@ -24,9 +25,15 @@ struct JoinGroupHandler: RequestHandler {
 
     func handle(_ message: JoinGroupRequest, _ request: Request) {
         guard gate.isActive else { return perform(message, request) }
-        let topics = message.protocols.prefix(1).flatMap { MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType) }
+        let topics = message.protocols.prefix(1).flatMap {
+            MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType)
+        }
         gate.pass(request, of: message.groupId, reading: topics) { passes in
-            if passes { perform(message, request) } else { request.respond(Self.failure(message, .coordinatorLoadInProgress, request.version)) }
+            if passes {
+                perform(message, request)
+            } else {
+                request.respond(Self.failure(message, .coordinatorLoadInProgress, request.version))
+            }
         }
     }
 
