@@ -155,10 +155,16 @@ let package = Package(
                 deque,
             ]),
         module(
+            "MirrorLinks",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination", "ClusterMetadata",
+                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
+            ]),
+        module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Mirror", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination", bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -195,7 +201,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", "Mirror", bytes, deque, algorithms,
+                "SchemaRegistry", "Mirror", "MirrorLinks", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
@@ -294,6 +300,12 @@ let package = Package(
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
         tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
         tests(
+            "MirrorLinksTests",
+            [
+                "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaMessages",
+                "KafkaProtocol", "KafkaRecords", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
+            ]),
+        tests(
             "MirrorTests",
             [
                 "Mirror", "ClusterMetadata", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords", "Node",
@@ -371,7 +383,7 @@ let layers: KeyValuePairs<String, [String]> = [
         "ShareDelivery", "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
         "TransactionCoordinator", "SchemaRegistry",
     ],
-    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "AdminHandlers", "Node", "ArchiveRestore"],
+    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore"],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -394,7 +406,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror",
+    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

@@ -138,6 +138,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} cannot write the dead letters of a share group."
           description: martlet cluster status names the group and the cause.
 
+      - alert: MartletMirrorFailing
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A mirror needs attention on node {{ $labels.affected_node }} ({{ $labels.kind }})."
+          description: martlet mirror status shows the cause and the next command.
+
       - alert: MartletArchiveNotOwned
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_not_owned|archive_misplaced|archive_ahead"}) > 0
         for: 1m
@@ -211,6 +219,7 @@ groups:
             kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
             kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|dead_letters_stalled|not_archived|not_compacted|certificate_ends",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",
+            kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",
             kind!~"registry_unavailable|serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
           }) > 0
         for: 5m

@@ -1,3 +1,14 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+import NIOCore
+import PeerCalls
+import Replication
+
 /// What the jobs of links use of their node. Confined to the home core.
 struct LinkContext {
     /// Only the core runs the jobs' callbacks, so it outlives them.

@@ -1,3 +1,6 @@
+import Environment
+import PeerCalls
+
 /// Turns what is stuck in one link into health problems of this node.
 final class LinkHealth {
     private static let kinds: [NodeProblem.Kind] = [.mirrorSourceDown, .mirrorStalled, .mirrorGroupStuck, .mirrorSourceWritten]

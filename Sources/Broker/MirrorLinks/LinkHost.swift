@@ -1,3 +1,10 @@
+import ClusterMetadata
+package import Environment
+package import Gateway
+import KafkaProtocol
+import Mirror
+package import PeerCalls
+
 /// Runs a node's part of all links. Confined to the home core. It exists only once the node needs it, and runs on timers.
 package final class LinkHost {
     let context: LinkContext
@@ -8,9 +15,15 @@ package final class LinkHost {
         (context, self.problems) = (LinkContext(gateway: gateway, connector: connector), problems)
     }
 
-    /// Call it when the links, their topics or the controller have changed.
+    /// Call it when the links or their topics have changed.
     package func metadataChanged() {
         for name in Set(sessions.keys).union(context.image.mirrors.links.map(\.name)).sorted() { session(name)?.phaseJob.runSoon() }
+    }
+
+    /// Continues the work of the previous controller without waiting for the next round.
+    package func becameController() {
+        metadataChanged()
+        for name in sessions.keys.sorted() { sessions[name]?.topicJob.runSoon() }
     }
 
     package func perform(_ call: MirrorAdminCall, respond: @escaping (MirrorReply) -> Void) {

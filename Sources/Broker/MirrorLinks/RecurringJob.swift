@@ -1,3 +1,6 @@
+import Environment
+import Gateway
+
 /// Runs the rounds of a job, one at a time, with a pause between them. Confined to its core.
 final class RecurringJob {
     /// Calls its argument once, with the pause before the next round.

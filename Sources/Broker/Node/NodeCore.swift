@@ -2,6 +2,7 @@ import ClusterMetadata
 package import Environment
 package import Gateway
 package import Mirror
+import MirrorLinks
 package import Replication
 package import Storage
 import TieredStorage
@@ -33,6 +34,8 @@ package final class NodeCore: CoreBody {
     /// Nil until the cluster has a mirrored topic. It runs on timers too.
     package private(set) var mirrors: MirrorHost?
     private let mirrorRates: MirrorRates
+    /// Nil until the cluster has a link, and on all cores but the home core.
+    private var links: LinkHost?
 
     package var index: Int { context.index }
     package var replication: ReplicationCore { context.replication }
@@ -150,6 +153,7 @@ package final class NodeCore: CoreBody {
         engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
         loadRegistry(of: image)
+        if image.mirrors.hasLinks { startLinks()?.metadataChanged() }
     }
 
     package func turn(at now: Instant) -> Instant? {
@@ -168,7 +172,15 @@ package final class NodeCore: CoreBody {
         if delta.nodesChanged { replication.featureLevel = image.featureLevel }
         services.metadataChanged(delta, image)
         (delta.topicsMirrored.isEmpty ? mirrors : startMirrors())?.metadataChanged(delta)
+        if delta.linksChanged || !delta.topicsMirrored.isEmpty { startLinks()?.metadataChanged() }
         loadRegistry(of: image)
+    }
+
+    /// Nil if the node cannot connect to other clusters.
+    func startLinks() -> LinkHost? {
+        guard links == nil, context.isHome, let connector = context.configuration.sourceConnector else { return links }
+        links = LinkHost(gateway, connector: connector, problems: context.problems)
+        return links
     }
 
     private func startMirrors() -> MirrorHost {

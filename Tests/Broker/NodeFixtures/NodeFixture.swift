@@ -26,12 +26,12 @@ package final class NodeFixture {
     /// - Parameter features: the feature levels that the node knows.
     package init(
         partitions: Int32 = 3, limits: Limits = Limits(), features: ClosedRange<FeatureLevel> = FeatureLevel.known,
-        disk: SimulatedDisk = SimulatedDisk(seed: 3)
+        disk: SimulatedDisk = SimulatedDisk(seed: 3), seed: UInt64 = 0
     ) throws {
         self.limits = limits
         self.features = features
         self.partitions = partitions
-        environment = NodeFixtureEnvironment(disk: disk, now: .origin)
+        environment = NodeFixtureEnvironment(disk: disk, now: .origin, seed: seed)
         node = try Node(Self.configuration(limits, features), environment: environment)
         try begin()
         let made = CreateTopicsRequest.with {
@@ -73,7 +73,7 @@ package final class NodeFixture {
     /// The power goes, and the node starts again, over what else befalls the disk meanwhile.
     /// - Parameter opened: called when the cores are there, and before any has had a turn.
     package func restart(over befall: (SimulatedDisk) throws -> SimulatedDisk = { $0 }, opened: () throws -> Void = {}) throws {
-        environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now)
+        environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
         var configuration = Self.configuration(limits, features)
         reconfigure(&configuration)
         node = try Node(configuration, environment: environment)
@@ -159,13 +159,16 @@ package final class NodeFixture {
 
 package final class NodeFixtureEnvironment: NodeEnvironment {
     package let simulatedDisk: SimulatedDisk
+    /// Nodes with different seeds form clusters with different ids.
+    package let seed: UInt64
     package let reads = HeldLane()
     package let journal = HeldLane()
     private let time: Mutex<Instant>
     private let wakeCount = Mutex(0)
     private let randomCount = Mutex(UInt64(0))
 
-    package init(disk: SimulatedDisk, now: Instant) {
+    package init(disk: SimulatedDisk, now: Instant, seed: UInt64 = 0) {
+        self.seed = seed
         simulatedDisk = disk
         time = Mutex(now)
     }
@@ -185,7 +188,7 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
             count += 1
             return count
         }
-        return SeededRandom(seed: part.utf8.reduce(count) { $0 &* 31 &+ UInt64($1) })
+        return SeededRandom(seed: part.utf8.reduce(count &+ seed << 32) { $0 &* 31 &+ UInt64($1) })
     }
     package func crash(_ reason: String) { violated(reason) }
     package func log(_ level: LogLevel, _ message: @autoclosure () -> String) {}

@@ -1,3 +1,9 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import PeerCalls
+
 /// One request of an administrator, on the controller. A request only records what is wanted, and then watches the link's jobs do it.
 struct LinkAdmin {
     let host: LinkHost

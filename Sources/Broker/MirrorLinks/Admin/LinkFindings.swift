@@ -1,3 +1,8 @@
+import ClusterMetadata
+import Environment
+import Mirror
+import PeerCalls
+
 /// Words the state of a link for operators. Status, dry runs and health problems share these sentences.
 struct LinkFindings {
     let link: String
@@ -139,7 +144,7 @@ struct LinkFindings {
         let places = lacking.isEmpty ? "" : " (\(Phrase.list(lacking.map { "\($0.count) in \($0.name)" })))"
         var text = "the estimated loss is \(Phrase.count(lacking.reduce(0) { $0 &+ $1.count }, "record"))\(places)"
         text += ", and whatever the source has accepted since the last contact"
-        if !following.isEmpty { text += ", up to \((partitions.map(\.report.lagMilliseconds).max() ?? 0) / 1000) s ago" }
+        if let age = partitions.map(\.report.lagMilliseconds).max(), age >= 1000 { text += ", up to \(age / 1000) s before the promotion" }
         var findings = [MirrorFinding(.warning, "estimated-loss", text)]
         let open = partitions.filter { $0.report.stage == .promoted ? !$0.report.aborted.isEmpty : $0.report.openTransactions > 0 }
         if !open.isEmpty {

@@ -1,3 +1,8 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import PeerCalls
+
 /// Checks and requests the promotion of topics, and reports how it has ended.
 struct LinkPromotion {
     let admin: LinkAdmin

@@ -1,3 +1,13 @@
+import Authorization
+import ClusterMetadata
+import Environment
+import Gateway
+import HashTreeCollections
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+import PeerCalls
+
 /// What an administrator can do when a migration does not go as planned.
 struct LinkRemedies {
     let admin: LinkAdmin
@@ -145,10 +155,6 @@ struct LinkRemedies {
             }
             findings += stopped.flatMap { target.session.topics.findings(of: $0.name) }.filter { ["topic-recreated", "topic-missing"].contains($0.code) }
                 .map { MirrorFinding(.blocker, $0.code, $0.text, remedy: $0.remedy) }
-            findings += stopped.filter(\.record.writesToArchive).map {
-                let text = "\($0.name) uses tiered storage, so all of it is copied afresh, with a new id and the source's group offsets"
-                return MirrorFinding(.warning, "topic-replaced", text)
-            }
             guard admin.mayProceed("copy \(Phrase.list(names)) afresh", of: name, topics: names, findings, isDryRun: isDryRun) else { return }
             admin.decide({ _ in [.mirror(.forgetDeletedTopics(link: name, deleted))] }) {
                 target.session.topicJob.runSoon()

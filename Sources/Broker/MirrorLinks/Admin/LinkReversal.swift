@@ -1,3 +1,10 @@
+import ClusterMetadata
+import Environment
+import HashTreeCollections
+import KafkaProtocol
+import Mirror
+import PeerCalls
+
 /// The requests with which two Martlet clusters swap their roles. The README describes the sequence.
 struct LinkReversal {
     let admin: LinkAdmin

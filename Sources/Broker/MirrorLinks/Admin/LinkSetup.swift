@@ -1,3 +1,12 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import HashTreeCollections
+import KafkaProtocol
+import Mirror
+import NIOCore
+import PeerCalls
+
 /// Creates, updates and deletes links.
 struct LinkSetup {
     private static let patternsMax = 1000

@@ -1,3 +1,8 @@
+import ClusterMetadata
+import Environment
+package import Mirror
+package import PeerCalls
+
 extension LinkStatus {
     /// Gathers the status from all nodes. It sends nothing to the source, so it is quick when that is down.
     static func gather(_ session: LinkSession, _ link: MirrorLink, withPartitions: Bool, done: @escaping (LinkStatus) -> Void) {

@@ -1,3 +1,11 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import HashTreeCollections
+import KafkaProtocol
+import Mirror
+import PeerCalls
+
 /// Copies the offsets of the groups that this node coordinates, and lets a group start here once it has left the source.
 ///
 /// A *round* covers all groups. An *arrival* checks one group whose consumers wait, and takes it over from the running round.
@@ -119,15 +127,23 @@ final class GroupFollower {
     // MARK: - Rounds
 
     func round(done: @escaping (Duration) -> Void) {
-        let isComplete = exchange(&examinesAll, with: false) || rounds % Self.unrelatedRounds == 0
         rounds += 1
+        guard exchange(&examinesAll, with: false) else { return round(isComplete: rounds % Self.unrelatedRounds == 0, done: done) }
+        // With older metadata than the controller's, this node could miss that there is work.
+        context.change({ _ in [] }) { [self] isConfirmed in
+            guard !isConfirmed else { return round(isComplete: true, done: done) }
+            shards = []
+            done(context.limits.offsetInterval)
+        }
+    }
+
+    private func round(isComplete: Bool, done: @escaping (Duration) -> Void) {
         let finish = { [self] (covered: [RaftGroupID], reason: String?) in
             (shards, failure) = (isStopped ? [] : covered, reason.map { ($0, failure?.since ?? context.now) })
             done(context.limits.offsetInterval / (source.link?.isReverting == true ? 3 : 1))
         }
         guard hasWork else {
             known = NameTable()
-            // Metadata that is not up to date may lack the work, so this node vouches only for its own shards.
             return MirroredGroupStore.read(nil, on: context.gateway) { finish($0.shards, nil) }
         }
         SourceGroups(client: source.client).list { [self] listed, listFailure in

@@ -1,3 +1,12 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaMessages
+import Mirror
+import PeerCalls
+import ShareDelivery
+
 /// Compares some groups with the source once, and carries out their plans.
 struct GroupPass {
     struct Outcome {
@@ -21,7 +30,7 @@ struct GroupPass {
     let image: MetadataImage
     let store: MirroredGroupStore
     let isArrival: Bool
-    /// Adds an observation, made after the given time, to the group's watch. Nil if another pass has taken the group over.
+    /// Adds an observation to the group's watch. Nil if another pass has taken the group over.
     let observe: (String, SourceGroup) -> CommitWatch?
     /// False once another pass has taken the group over.
     let owns: (String) -> Bool

@@ -1,3 +1,11 @@
+import ClusterMetadata
+import Environment
+import GroupCoordinator
+import HashTreeCollections
+import KafkaProtocol
+import Mirror
+import PeerCalls
+
 /// Notices consumers that commit on the source without being members. Nothing else shows that they run.
 struct CommitWatch {
     private(set) var last: SourceGroup
@@ -37,8 +45,8 @@ struct GroupFacts {
     var source: SourceGroup { watch.last }
 
     func topic(_ name: String) -> LinkedTopic? {
-        guard let record = image.topics[name], let state = image.mirrors[record.id], state.link == link.name else { return nil }
-        return LinkedTopic(record: record, state: state)
+        guard let record = image.topics[name], image.mirrors[record.id]?.link == link.name else { return nil }
+        return LinkedTopic(record.id, in: image)
     }
 
     /// Whether the source's offsets count for this topic.
@@ -116,7 +124,7 @@ struct GroupPlan {
                 return
             }
             // The source itself may lack the offset, since a client can commit any number.
-            let hasAll = isQuiet && report.lag == 0 && report.trouble == nil && report.lagMilliseconds < facts.quiet.milliseconds / 2
+            let hasAll = facts.now - facts.watch.since >= facts.quiet * 5 && report.lag == 0 && report.trouble == nil
             if value.offset > report.end, !hasAll {
                 obstacle = obstacle ?? "\(place) is copied up to offset \(report.end), and the group is at \(value.offset)"
                 // The report may be older than the one with which the current offset was stored.

@@ -1,3 +1,10 @@
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+
 typealias CopiedOffsets = [GroupPartition: CopiedOffset]
 
 /// A group as its coordinator on the source describes it.

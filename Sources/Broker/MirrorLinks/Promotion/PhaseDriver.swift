@@ -1,3 +1,10 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import Mirror
+import PeerCalls
+
 /// On the controller, takes topics through the phases in which their writes pause. All that it needs is in the metadata, so the next
 /// controller continues where this one has stopped.
 final class PhaseDriver {

@@ -1,3 +1,7 @@
+import ClusterMetadata
+import Environment
+import PeerCalls
+
 /// A change of a topic's state that takes effect only if the topic is still as its author saw it. A deposed controller, or a delayed
 /// response, can therefore change nothing.
 struct TopicTransition: Sendable {
@@ -118,27 +122,17 @@ enum PhaseRules {
     }
 
     /// Discards the stopped partitions of a topic, except those whose own records are not saved yet.
-    /// - Parameter spareID: for a topic with tiered storage, which is replaced as a whole because its objects are named by its id.
-    static func recopy(_ topic: LinkedTopic, _ reports: [PartitionProgress?], spareID: KafkaUUID, in image: MetadataImage) -> [MetadataCommand] {
-        let stopped = reports.indices.filter { reports[$0]?.mayBeDiscarded == true }
-        guard topic.state.phase == .copying, !stopped.isEmpty, TopicTransition(topic, to: topic.state).applies(to: image) else { return [] }
-        var (state, record) = (topic.state, topic.record)
-        let replaced = record.writesToArchive ? Array(reports.indices) : stopped
-        guard replaced.allSatisfy({ reports[$0]?.stage == .running || stopped.contains($0) }) else { return [] }
-        for (position, index) in replaced.enumerated() {
-            record.partitions[index].group = RaftGroupID(image.nextGroup.rawValue + UInt64(position))
-            state.epochMin = max(state.epochMin, min(reports[index]?.leaderEpoch ?? 0, .max - 1) + 1)
-            if let file = reports[index]?.savedFile { state.savedRecords = state.savedRecords.suffix(99) + ["\(topic.name)-\(index): \(file)"] }
+    static func recopy(_ topic: LinkedTopic, _ reports: [PartitionProgress?], in image: MetadataImage) -> [MirrorChange] {
+        guard topic.state.phase == .copying, TopicTransition(topic, to: topic.state).applies(to: image) else { return [] }
+        var (state, replacements) = (topic.state, [MirrorChange]())
+        for case (let index, let report?) in reports.enumerated() where report.mayBeDiscarded {
+            var partition = topic.record.partitions[index]
+            partition.group = RaftGroupID(image.nextGroup.rawValue + UInt64(replacements.count))
+            replacements.append(.replacePartition(topic: topic.record.id, index: Int32(index), partition))
+            state.epochMin = max(state.epochMin, min(report.leaderEpoch, .max - 1) + 1)
+            if let file = report.savedFile { state.savedRecords = state.savedRecords.suffix(99) + ["\(topic.name)-\(index): \(file)"] }
         }
-        guard record.writesToArchive else {
-            return [.mirror(.setTopics([(record.id, state)]))]
-                + replaced.map { .mirror(.replacePartition(topic: record.id, index: Int32($0), record.partitions[$0])) }
-        }
-        (record.id, record.configs[TopicConfigs.archiveOrigin.name], state.adoption) = (spareID, nil, image.mirrors.adoptions + 1)
-        return [
-            .mirror(.setTopics([(spareID, state)])), .deleteTopic(id: topic.record.id), .createTopic(record),
-            .mirror(.forgetDeletedTopics(link: state.link, [topic.name])),
-        ]
+        return replacements.isEmpty ? [] : [.setTopics([(topic.record.id, state)])] + replacements
     }
 }
 

@@ -1,3 +1,9 @@
+import ClusterMetadata
+import Environment
+import HashTreeCollections
+import KafkaProtocol
+import PeerCalls
+
 /// On the controller, completes promotions and reversals after the writes have resumed.
 struct PromotionAftercare {
     let source: LinkSource
@@ -71,11 +77,10 @@ extension LinkSource {
     /// - Parameter done: gets the topics of which partitions are copied afresh.
     func recopy(_ topics: [LinkedTopic], _ progress: LinkProgress, done: @escaping (Result<[String], MirrorReply>) -> Void) {
         guard !topics.isEmpty else { return done(.success([])) }
-        let spareIDs = topics.map { _ in context.gateway.topicCreator.newTopicID() }
         context.decide { image -> MetadataDecision<[String]> in
             var (image, decision) = (image, MetadataDecision([], [String]()))
-            for (topic, id) in zip(topics, spareIDs) {
-                let commands = PhaseRules.recopy(topic, progress.of(topic), spareID: id, in: image)
+            for topic in topics {
+                let commands = PhaseRules.recopy(topic, progress.of(topic), in: image).map(MetadataCommand.mirror)
                 for command in commands { image.replay(command) }
                 decision.commands += commands
                 if !commands.isEmpty { decision.value.append(topic.name) }

@@ -1,3 +1,14 @@
+import Authorization
+import ClusterMetadata
+import Environment
+import Gateway
+import HashTreeCollections
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+import PeerCalls
+import Quotas
+
 /// Decides how a link's copies of ACLs and quotas change. It never touches an entry that the link has not created.
 struct AccessPlan: Sendable {
     let link: String

@@ -1,3 +1,10 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import Mirror
+import PeerCalls
+
 /// Reads the topics of a source.
 struct SourceTopics {
     let client: SourceClient

@@ -1,3 +1,9 @@
+import ClusterMetadata
+import Environment
+import HashTreeCollections
+import KafkaProtocol
+import PeerCalls
+
 /// A topic of the source.
 struct SourceTopic: Sendable {
     struct Setting: Sendable {

@@ -4,6 +4,8 @@ import Environment
 import Gateway
 import GroupCoordinator
 import KafkaMessages
+import Mirror
+import MirrorLinks
 import PeerCalls
 import RecordLog
 import Replication
@@ -68,7 +70,31 @@ struct PeerHandlers: Sendable {
             cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
         }
         table.add(ShareStartsCall.self) { findShareStarts($0, respond: $2) }
+        addLinkCalls(to: &table)
         return table
+    }
+
+    // MARK: - Links
+
+    private func addLinkCalls(to table: inout PeerHandlerTable) {
+        table.add(MirrorAdminCall.self) { call, _, respond in
+            let refusal = MirrorReply(.unsupportedVersion, "the controller cannot connect to other clusters")
+            home.post { if let links = $0.startLinks() { links.perform(call, respond: respond) } else { respond(refusal) } }
+        }
+        table.add(GroupArrivalCall.self) { call, _, respond in
+            home.post { if let links = $0.startLinks() { links.admit(call, respond: respond) } else { respond(false) } }
+        }
+        table.add(LinkGroupsCall.self) { call, _, respond in
+            home.post { if let links = $0.startLinks() { links.describe(call, respond: respond) } else { respond(LinkGroups()) } }
+        }
+        table.add(PartitionProgressCall.self) { call, _, respond in
+            gather(from: cores) { core -> [PartitionProgress] in
+                guard let mirrors = core.mirrors else { return [] }
+                return (call.groups.map(mirrors.reports(of:)) ?? mirrors.reports).filter { $0.link == call.link }.map(PartitionProgress.init)
+            } done: {
+                respond($0.flatMap { $0 })
+            }
+        }
     }
 
     // MARK: - Lag

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
+import MirrorLinks
 import PeerCalls
 import Raft
 import Replication
@@ -65,6 +66,7 @@ final class MetadataHost: CoreService {
     /// When this node becomes the controller, it forms the cluster if that is new, and registers itself if it is new or has changed.
     private func controllerChanged(_ role: GroupRole) {
         guard case .leader = role, let controller = context.gateway.controller else { return }
+        if controller.image.mirrors.hasLinks { context.inbox.post { $0.startLinks()?.becameController() } }
         let (node, configuration) = (node, node.configuration)
         let record = node.record
         var random = context.environment.random(for: "cluster id")

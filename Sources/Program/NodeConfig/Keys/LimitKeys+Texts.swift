@@ -248,6 +248,21 @@ extension LimitKeys {
         such as offset commits, each add about 1 µs to a restart regardless of their size. Each Raft group after the first \
         10,000 raises the limit by 10.
         """,
+        "limits.links.drain-max-ms": """
+        How long a promotion may pause the writes to a topic. After that, writes are forwarded again.
+        """,
+        "limits.links.group-quiet-ms": """
+        How long a group that commits without members must have committed nothing before it counts as stopped.
+        """,
+        "limits.links.offset-interval-ms": """
+        How often a link copies the offsets of groups.
+        """,
+        "limits.links.stall-max-ms": """
+        How long a mirror may make no progress before that is a health problem.
+        """,
+        "limits.links.topic-interval-ms": """
+        How often a link looks for new topics, partitions and settings on its source.
+        """,
         "limits.memory.bytes-max": """
         Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from \
         disk again is evicted, oldest first. Other data waits at its source: the client or the other node.

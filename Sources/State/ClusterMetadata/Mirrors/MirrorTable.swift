@@ -125,10 +125,16 @@ package struct LinkedTopic: Sendable {
     package var record: TopicRecord
     package var state: MirroredTopic
 
+    /// Nil unless the topic exists, and is or was part of a link.
+    package init?(_ id: KafkaUUID, in image: MetadataImage) {
+        guard let record = image.topic(id: id), let state = image.mirrors[id] else { return nil }
+        (self.record, self.state) = (record, state)
+    }
+
     /// The topics of a link, in order of name.
     package static func all(of link: String, in image: MetadataImage) -> [LinkedTopic] {
         image.mirrors.contents.topics.compactMap { id, state in
-            state.link == link ? image.topic(id: id).map { LinkedTopic(record: $0, state: state) } : nil
+            state.link == link ? LinkedTopic(id, in: image) : nil
         }.sorted { $0.record.name < $1.record.name }
     }
 }
