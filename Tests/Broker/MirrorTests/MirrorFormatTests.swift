@@ -51,9 +51,8 @@ import Testing
                 do {
                     if MirroredBatches.isMessageSet(damaged) { damaged = try MirroredBatches.converted(damaged, from: 0, limit: 1000) }
                     let headers = try MirroredBatches.verified(damaged, after: 2).map(\.header)
-                    let (offsets, epochs) = (
-                        [0] + headers.flatMap { [$0.baseOffset, $0.nextOffset] }, [2] + headers.map(\.partitionLeaderEpoch)
-                    )
+                    let offsets: [Int64] = [0] + headers.flatMap { [$0.baseOffset, $0.nextOffset] }
+                    let epochs: [Int32] = [2] + headers.map(\.partitionLeaderEpoch)
                     #expect(offsets == offsets.sorted() && epochs == epochs.sorted() && offsets[offsets.count - 1] < 1 << 56)
                 } catch {
                     rejected += 1

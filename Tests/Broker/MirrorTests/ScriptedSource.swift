@@ -93,8 +93,7 @@ final class ScriptedSource {
         guard let (_, key, version, id, length) = body.readMultipleIntegers(as: (Int32, Int16, Int16, Int32, Int16).self),
             body.readString(length: Int(length)) == "martlet-mirror-old"
         else { return false }
-        let api = ApiKey(rawValue: key)
-        guard !held.contains(api) else { return false }
+        guard let api = ApiKey(rawValue: key), !held.contains(api) else { return false }
         if api.requestHeaderVersion(version) == 2 { body.moveReaderIndex(forwardBy: 1) }
         let response: (any ResponseMessage)? =
             switch api {
