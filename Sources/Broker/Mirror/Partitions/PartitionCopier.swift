@@ -165,7 +165,9 @@ final class PartitionCopier {
             }
         }
         guard comparison.sharedEnd == log.endOffset else { return diverge(at: comparison.sharedEnd) }
-        if thenLastBatch, log.startOffset < log.endOffset { readLastBatch() } else { state = .fetching }
+        if thenLastBatch, log.startOffset < log.endOffset { return readLastBatch() }
+        state = .fetching
+        partition.wake()
     }
 
     private func readLastBatch() {
