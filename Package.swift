@@ -157,14 +157,16 @@ let package = Package(
         module(
             "MirrorLinks",
             [
-                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination", "ClusterMetadata",
+                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
+                "ClusterMetadata",
                 "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
             ]),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination",
+                bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -302,7 +304,8 @@ let package = Package(
         tests(
             "MirrorLinksTests",
             [
-                "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaMessages",
+                "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator",
+                "KafkaMessages",
                 "KafkaProtocol", "KafkaRecords", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
             ]),
         tests(
@@ -383,7 +386,9 @@ let layers: KeyValuePairs<String, [String]> = [
         "ShareDelivery", "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
         "TransactionCoordinator", "SchemaRegistry",
     ],
-    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore"],
+    "Broker": [
+        "ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore",
+    ],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",

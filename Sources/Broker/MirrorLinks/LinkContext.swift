@@ -70,7 +70,8 @@ struct LinkContext {
     }
 
     func progress(of topics: [LinkedTopic], timeout: Duration? = nil, done: @escaping (LinkProgress) -> Void) {
-        progress(of: topics.flatMap { $0.record.partitions.map(\.group) }, link: topics.first?.state.link ?? "", timeout: timeout, done: done)
+        progress(
+            of: topics.flatMap { $0.record.partitions.map(\.group) }, link: topics.first?.state.link ?? "", timeout: timeout, done: done)
     }
 
     func ask<Call: PeerCall>(_ calls: [(NodeID, Call)], timeout: Duration, done: @escaping ([Call.Response]) -> Void) {

@@ -17,7 +17,9 @@ final class LinkHealth {
         _ source: LinkSource, topics: TopicFollower, access: AccessFollower, groups: GroupFollower, phases: PhaseDriver,
         problems: NodeProblems
     ) {
-        (self.source, self.topics, self.access, self.groups, self.phases, self.problems) = (source, topics, access, groups, phases, problems)
+        (self.source, self.topics, self.access, self.groups, self.phases, self.problems) = (
+            source, topics, access, groups, phases, problems
+        )
     }
 
     func round(done: @escaping (Duration) -> Void) {
@@ -37,7 +39,8 @@ final class LinkHealth {
     private func publish(_ reports: [PartitionProgress]) {
         let context = source.context
         let troubled = reports.filter {
-            $0.stage == .stopped || $0.lateRecords > 0 || ($0.trouble != nil && $0.troubleMilliseconds >= context.limits.stallMax.milliseconds)
+            $0.stage == .stopped || $0.lateRecords > 0
+                || ($0.trouble != nil && $0.troubleMilliseconds >= context.limits.stallMax.milliseconds)
         }
         let findings = LinkFindings(link: source.name, topics: troubled.isEmpty ? [] : source.topics, progress: LinkProgress(troubled))
         let ofController = context.isController ? topics.findings + access.findings + phases.findings : []

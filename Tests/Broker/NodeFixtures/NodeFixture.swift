@@ -73,7 +73,8 @@ package final class NodeFixture {
     /// The power goes, and the node starts again, over what else befalls the disk meanwhile.
     /// - Parameter opened: called when the cores are there, and before any has had a turn.
     package func restart(over befall: (SimulatedDisk) throws -> SimulatedDisk = { $0 }, opened: () throws -> Void = {}) throws {
-        environment = NodeFixtureEnvironment(disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
+        environment = NodeFixtureEnvironment(
+            disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
         var configuration = Self.configuration(limits, features)
         reconfigure(&configuration)
         node = try Node(configuration, environment: environment)

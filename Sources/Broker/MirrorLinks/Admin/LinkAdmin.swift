@@ -70,7 +70,8 @@ struct LinkAdmin {
     private func target(_ name: String, _ patterns: [String] = []) throws(MirrorReply) -> LinkTarget {
         guard let link = context.image.mirrors.link(name), let session = host.session(name) else {
             let names = context.image.mirrors.links.map(\.name)
-            throw MirrorReply(.resourceNotFound, "there is no link '\(name)'" + (names.isEmpty ? "" : "; the links are \(Phrase.list(names))"))
+            throw MirrorReply(
+                .resourceNotFound, "there is no link '\(name)'" + (names.isEmpty ? "" : "; the links are \(Phrase.list(names))"))
         }
         let (all, filter) = (session.source.topics.map(\.name), try Self.filter(patterns))
         for pattern in patterns where try Self.filter([pattern]).select(all).isEmpty {

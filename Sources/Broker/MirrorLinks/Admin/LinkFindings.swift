@@ -41,7 +41,9 @@ struct LinkFindings {
     }
 
     var lateWrites: [MirrorFinding] {
-        let late = progress.named(topics.filter { $0.state.phase == .promoted && !$0.state.isReversed }).filter { $0.report.lateRecords > 0 }
+        let late = progress.named(topics.filter { $0.state.phase == .promoted && !$0.state.isReversed }).filter {
+            $0.report.lateRecords > 0
+        }
         let places = Phrase.list(late.map { "\($0.name) from offset \($0.report.promotionOffset ?? 0)" })
         let count = Phrase.count(late.reduce(0) { $0 &+ $1.report.lateRecords }, "record")
         let text = "a producer has written \(count) to the source since the promotion, which this cluster lacks: \(places)"
@@ -106,12 +108,16 @@ struct LinkFindings {
     func obstacles(groups: LinkGroups, clients: MirrorFinding.Severity, drainMax: Duration) -> [MirrorFinding] {
         var findings = leaderless + troubles
         let partitions = progress.named(following)
-        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ remedy: String, if test: (PartitionProgress) -> Bool) {
+        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ remedy: String, if test: (PartitionProgress) -> Bool)
+        {
             let names = partitions.filter { test($0.report) }.map(\.name)
             if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text) \(Phrase.list(names))", remedy: remedy)) }
         }
         let lag = Phrase.count(partitions.reduce(0) { $0 &+ $1.report.lag }, "record")
-        add(.blocker, "lag", "the mirror lacks \(lag), and is too far behind in", "Wait until `martlet mirror status \(link)` shows little lag") {
+        add(
+            .blocker, "lag", "the mirror lacks \(lag), and is too far behind in",
+            "Wait until `martlet mirror status \(link)` shows little lag"
+        ) {
             $0.stage != .stopped && $0.lag > 0 && $0.lagMilliseconds > drainMax.milliseconds
         }
         let stop = "Stop transactional applications before the promotion, and start them on this cluster after it"
@@ -130,7 +136,8 @@ struct LinkFindings {
             let members = group.sourceMembers.isEmpty ? "" : " (\(Phrase.list(group.sourceMembers)))"
             let effect = clients == .note ? "it keeps working there" : "it would get no new records"
             let text = "group \(group.name) still runs on the source\(members), and \(effect)"
-            let remedy = clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
+            let remedy =
+                clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
             findings.append(MirrorFinding(clients, "group-on-source", text, remedy: remedy))
         }
         return findings
@@ -138,7 +145,8 @@ struct LinkFindings {
 
     /// What a forced promotion of the topics loses, or has lost.
     var losses: [MirrorFinding] {
-        let partitions = progress.named(topics.filter { $0.state.phase.followsSource || ($0.state.phase == .forced && !$0.state.isReversed) })
+        let partitions = progress.named(
+            topics.filter { $0.state.phase.followsSource || ($0.state.phase == .forced && !$0.state.isReversed) })
         guard !partitions.isEmpty else { return [] }
         let lacking = partitions.map { (name: $0.name, count: max($0.report.lag, $0.report.lateRecords)) }.filter { $0.count > 0 }
         let places = lacking.isEmpty ? "" : " (\(Phrase.list(lacking.map { "\($0.count) in \($0.name)" })))"

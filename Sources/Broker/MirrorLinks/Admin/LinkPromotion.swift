@@ -47,7 +47,8 @@ struct LinkPromotion {
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
-                            findings.append(MirrorFinding(.blocker, "link-reverting", "the link is going back to the source", remedy: remedy))
+                            findings.append(
+                                MirrorFinding(.blocker, "link-reverting", "the link is going back to the source", remedy: remedy))
                         }
                         done(topics, findings + session.access.findings)
                     }
@@ -85,7 +86,8 @@ struct LinkPromotion {
             let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
             admin.respond(
                 MirrorReply(
-                    failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)", topics: done.map(\.name),
+                    failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)",
+                    topics: done.map(\.name),
                     findings: LinkFindings(link: name, topics: failed).history + losses + findings))
         }
     }

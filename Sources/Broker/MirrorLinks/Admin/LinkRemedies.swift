@@ -31,7 +31,9 @@ struct LinkRemedies {
                 link.isReverting = !cancels
                 let transitions = topics.current(in: image).map { topic in
                     TopicTransition(topic) { state in
-                        if state.phase == (cancels ? .writingBack : .promoted) { state = state.entering(cancels ? .promoted : .writingBack) }
+                        if state.phase == (cancels ? .writingBack : .promoted) {
+                            state = state.entering(cancels ? .promoted : .writingBack)
+                        }
                         guard !cancels, state.phase.followsSource else { return }
                         if state.phase == .draining { state = state.entering(.copying, because: "the link went back") }
                         (state.attemptsLeft, state.isReversed) = (0, false)
@@ -46,9 +48,13 @@ struct LinkRemedies {
     }
 
     private func obstacles(toReverting topics: [LinkedTopic], promoted: [LinkedTopic], _ progress: LinkProgress) -> [MirrorFinding] {
-        let remedy = target.link.isSourceMartlet ? "Run `martlet mirror reverse \(name)` instead" : "Use scripts/copy-records, which maps offsets"
+        let remedy =
+            target.link.isSourceMartlet ? "Run `martlet mirror reverse \(name)` instead" : "Use scripts/copy-records, which maps offsets"
         guard !topics.isEmpty || target.topics.isEmpty else {
-            return [MirrorFinding(.blocker, "link-reversed", "the link is reversed", remedy: "Run `martlet mirror reverse` on the other cluster")]
+            return [
+                MirrorFinding(
+                    .blocker, "link-reversed", "the link is reversed", remedy: "Run `martlet mirror reverse` on the other cluster")
+            ]
         }
         let diverged = topics.filter { topic in
             topic.state.phase == .forced || (topic.state.phase == .promoted && progress.of(topic).contains { $0?.lateRecords ?? 0 > 0 })
@@ -70,7 +76,8 @@ struct LinkRemedies {
                 return admin.retry("still copying offsets") { awaitOffsets(topics, findings, attemptsLeft: attemptsLeft - 1) }
             }
             let open = (survey.failure.map { [words.groupsUnknown($0)] } ?? []) + survey.groups.compactMap(words.finding(about:))
-            let message = isComplete ? "the source has the groups' offsets, and gets later ones too" : "some offsets are not copied back yet"
+            let message =
+                isComplete ? "the source has the groups' offsets, and gets later ones too" : "some offsets are not copied back yet"
             admin.respond(MirrorReply(isComplete ? .none : .policyViolation, message, topics: topics, findings: open + findings))
         }
     }
@@ -151,11 +158,16 @@ struct LinkRemedies {
             var findings = progress.named(stopped).filter { $0.report.stage == .stopped }.map { place, report in
                 report.mayBeDiscarded
                     ? MirrorFinding(.warning, "partition-discarded", "\(place) loses the records that the source no longer has")
-                    : MirrorFinding(.blocker, "records-unsaved", "\(place) is still saving records that the source lacks", remedy: "Try again later")
+                    : MirrorFinding(
+                        .blocker, "records-unsaved", "\(place) is still saving records that the source lacks", remedy: "Try again later")
             }
-            findings += stopped.flatMap { target.session.topics.findings(of: $0.name) }.filter { ["topic-recreated", "topic-missing"].contains($0.code) }
-                .map { MirrorFinding(.blocker, $0.code, $0.text, remedy: $0.remedy) }
-            guard admin.mayProceed("copy \(Phrase.list(names)) afresh", of: name, topics: names, findings, isDryRun: isDryRun) else { return }
+            findings += stopped.flatMap { target.session.topics.findings(of: $0.name) }.filter {
+                ["topic-recreated", "topic-missing"].contains($0.code)
+            }
+            .map { MirrorFinding(.blocker, $0.code, $0.text, remedy: $0.remedy) }
+            guard admin.mayProceed("copy \(Phrase.list(names)) afresh", of: name, topics: names, findings, isDryRun: isDryRun) else {
+                return
+            }
             admin.decide({ _ in [.mirror(.forgetDeletedTopics(link: name, deleted))] }) {
                 target.session.topicJob.runSoon()
                 target.source.recopy(stopped, progress) { result in
@@ -163,7 +175,8 @@ struct LinkRemedies {
                     case .failure(let error): admin.respond(error)
                     case .success(let done) where done.count < stopped.count:
                         admin.respond(MirrorReply(.requestTimedOut, "some partitions have changed meanwhile, or have no leader"))
-                    case .success: admin.respond(MirrorReply(.none, "copying \(Phrase.list(names)) afresh", topics: names, findings: findings))
+                    case .success:
+                        admin.respond(MirrorReply(.none, "copying \(Phrase.list(names)) afresh", topics: names, findings: findings))
                     }
                 }
             }

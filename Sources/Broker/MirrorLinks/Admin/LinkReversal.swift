@@ -22,7 +22,8 @@ struct LinkReversal {
         LinkPromotion(admin: admin, target: target).check(clients: .note) { topics, findings in
             func send(isDryRun: Bool, then: @escaping () -> Void) {
                 let operation = MirrorOperation.yield(
-                    link: name, cluster: "\(context.image.clusterID)", settings: settings, topics: topics.map(TopicHandover.init), isDryRun: isDryRun)
+                    link: name, cluster: "\(context.image.clusterID)", settings: settings, topics: topics.map(TopicHandover.init),
+                    isDryRun: isDryRun)
                 target.source.client.perform(operation, timeout: context.limits.requestTimeout * 3) { reply in
                     guard !reply.code.isNone else { return then() }
                     let advice = reply.code == .unsupportedVersion ? "; go back with `martlet mirror revert \(name)`" : ""
@@ -46,7 +47,9 @@ struct LinkReversal {
         source.handOver(topics.map(TopicHandover.init), .describe) { reply in
             let busy = reply.handovers.filter { $0.isBusy || $0.phase == .yielding }.map(\.name)
             guard reply.code.isNone, busy.isEmpty else {
-                return admin.retry(busy.isEmpty ? reply.message : "still reversing \(Phrase.list(busy))") { awaitSource(of: topics, source, findings) }
+                return admin.retry(busy.isEmpty ? reply.message : "still reversing \(Phrase.list(busy))") {
+                    awaitSource(of: topics, source, findings)
+                }
             }
             let reversed = reply.handovers.filter(\.phase.followsSource)
             let failures = reply.handovers.filter(\.phase.acceptsWrites).map {
@@ -68,7 +71,9 @@ struct LinkReversal {
         }
         admin.decide { image in
             let transitions = asked.compactMap { asked in
-                find(asked, image).map { PhaseRules.handOver($0, step, asked: asked, isReverting: image.mirrors.link($0.state.link)?.isReverting == true) }
+                find(asked, image).map {
+                    PhaseRules.handOver($0, step, asked: asked, isReverting: image.mirrors.link($0.state.link)?.isReverting == true)
+                }
             }
             return TopicTransition.changes(transitions, in: image).map(MetadataCommand.mirror)
         } then: {
@@ -93,7 +98,9 @@ struct LinkReversal {
 
     // MARK: - On the source
 
-    func yield(_ mirrors: [TopicHandover], to cluster: String, link name: String, _ settings: LinkSettings, isDryRun: Bool) throws(MirrorReply) {
+    func yield(_ mirrors: [TopicHandover], to cluster: String, link name: String, _ settings: LinkSettings, isDryRun: Bool)
+        throws(MirrorReply)
+    {
         let known = context.image.mirrors.links.first { $0.sourceClusterID == cluster }
         var link = known ?? MirrorLink(name: name, sourceClusterID: cluster, isSourceMartlet: true, settings: settings)
         if known == nil { link.addsTopics = false }

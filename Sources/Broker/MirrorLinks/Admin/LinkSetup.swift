@@ -42,7 +42,8 @@ struct LinkSetup {
         }
         // Each link would have its own idea of where a group runs.
         if let other = image.mirrors.links.first(where: { $0.sourceClusterID == link.sourceClusterID }) {
-            throw MirrorReply(.duplicateResource, "the link \(other.name) has that source: add topics with `martlet mirror update \(other.name)`")
+            throw MirrorReply(
+                .duplicateResource, "the link \(other.name) has that source: add topics with `martlet mirror update \(other.name)`")
         }
         guard image.mirrors.links.count < limits.linksMax else {
             throw MirrorReply(.policyViolation, "a cluster has at most \(limits.linksMax) links")
@@ -62,7 +63,8 @@ struct LinkSetup {
             guard let cluster = client.clusterID else { return fail(MirrorReply(.unsupportedVersion, "the source has no cluster id")) }
             client.perform(.handOver(cluster: "", topics: [], step: .describe)) { reply in
                 guard reply.code != .brokerNotAvailable else { return fail(reply) }
-                let link = MirrorLink(name: name, sourceClusterID: cluster, isSourceMartlet: reply.code != .unsupportedVersion, settings: settings)
+                let link = MirrorLink(
+                    name: name, sourceClusterID: cluster, isSourceMartlet: reply.code != .unsupportedVersion, settings: settings)
                 let names = Set(LinkFilter(topicsOf: link).select(all.map(\.name)))
                 client.close()
                 add(link, matching: all.filter { names.contains($0.name) }, isDryRun: isDryRun)
@@ -74,7 +76,11 @@ struct LinkSetup {
         let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
         var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
         for topic in matching {
-            if case .skip(let finding) = plan.verdict(on: topic, in: context.image) { findings.append(finding) } else { topics.append(topic) }
+            if case .skip(let finding) = plan.verdict(on: topic, in: context.image) {
+                findings.append(finding)
+            } else {
+                topics.append(topic)
+            }
         }
         if matching.isEmpty {
             let remedy = "An expression must match a whole name, as 'orders.*' does, and the link's user needs Describe on the topics"
@@ -91,7 +97,9 @@ struct LinkSetup {
             func finish(_ findings: [MirrorFinding]) {
                 reply.findings = findings
                 let blocked = findings.count { $0.severity == .blocker }
-                if blocked > 0 { (reply.code, reply.message) = (.policyViolation, "\(reply.message), with \(Phrase.count(blocked, "problem"))") }
+                if blocked > 0 {
+                    (reply.code, reply.message) = (.policyViolation, "\(reply.message), with \(Phrase.count(blocked, "problem"))")
+                }
                 admin.respond(reply)
             }
             guard !isDryRun, let session = admin.host.session(link.name) else { return finish(findings) }
@@ -151,7 +159,8 @@ struct LinkSetup {
         }
         let busy = topics.filter { topic in
             let state = topic.state
-            return [.yielding, .draining].contains(state.phase) || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
+            return [.yielding, .draining].contains(state.phase)
+                || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
         }
         add(.blocker, "topics-busy", "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
         let returning = topics.filter { $0.state.phase == .writingBack }
@@ -160,8 +169,11 @@ struct LinkSetup {
         let (remaining, moved) = (places.filter { $0.value == .remaining }, mirrors.isEmpty ? [] : places.filter { $0.value != .remaining })
         add(.warning, "group-on-source", "the offsets of some groups are no longer copied", remaining.map(\.key.text), "")
         let revert = "To copy them to the source, first run `martlet mirror revert \(name)`"
-        add(.warning, "group-moved", "some groups lose the offsets that they have committed here", deletesTopics ? moved.map(\.key.text) : [], revert)
-        let subject = "the link \(name)" + (mirrors.isEmpty || !deletesTopics ? "" : " and \(Phrase.count(mirrors.count, "mirrored topic"))")
+        add(
+            .warning, "group-moved", "some groups lose the offsets that they have committed here",
+            deletesTopics ? moved.map(\.key.text) : [], revert)
+        let subject =
+            "the link \(name)" + (mirrors.isEmpty || !deletesTopics ? "" : " and \(Phrase.count(mirrors.count, "mirrored topic"))")
         guard admin.mayProceed("delete \(subject)", of: name, topics: mirrors.map(\.name), findings, isDryRun: isDryRun) else { return }
         admin.decide { image throws(MirrorReply) in
             guard LinkedTopic.all(of: name, in: image).map(\.state) == topics.map(\.state) else {

@@ -97,7 +97,9 @@ extension PartitionProgress {
         (group, leaderEpoch, serial) = (report.group, report.leaderEpoch, report.version)
         (end, sourceEnd, lag, lagMilliseconds) = (report.endOffset, report.sourceEndOffset, report.lag, report.lagTime.milliseconds)
         (trouble, troubleMilliseconds) = (report.trouble, report.troubleAge.milliseconds)
-        (openTransactions, transactionalProducers) = (Int32(clamping: report.openTransactions), Int32(clamping: report.transactionalProducers))
+        (openTransactions, transactionalProducers) = (
+            Int32(clamping: report.openTransactions), Int32(clamping: report.transactionalProducers)
+        )
         (divergedAt, savedFile, promotionOffset) = (report.divergedAt, report.savedFile, report.promotionOffset)
         (lateRecords, writtenBackOffset) = (report.lateRecords, report.writtenBackOffset)
         func trace(_ item: MirroredPartitionReport.Transaction) -> TransactionTrace {

@@ -63,7 +63,8 @@ final class GroupFollower {
             guard let status = status(entry) else { return nil }
             if status.state == .onBothSides { return context.now - entry.since >= context.limits.offsetInterval * 2 ? status : nil }
             guard status.state == .waiting, let held = entry.held else { return nil }
-            return context.now - held.lowerBound >= (status.hasFailed ? context.limits.stallMax : context.limits.groupWaitMax) ? status : nil
+            return context.now - held.lowerBound >= (status.hasFailed ? context.limits.stallMax : context.limits.groupWaitMax)
+                ? status : nil
         }
     }
 
@@ -174,7 +175,9 @@ final class GroupFollower {
         }
         for (name, group) in pass.store.groups {
             let topics = group.shareTopics ?? group.offsets.topics.map(\.name)
-            if topics.contains(where: { pass.image.topics[$0].flatMap { pass.image.mirrors[$0.id] }?.link == source.name }) { all.insert(Name(name)) }
+            if topics.contains(where: { pass.image.topics[$0].flatMap { pass.image.mirrors[$0.id] }?.link == source.name }) {
+                all.insert(Name(name))
+            }
         }
         let names = LinkFilter(groupsOf: pass.link).select(all.sorted().map(\.text).filter { !$0.isEmpty && pass.store.coordinates($0) })
         let kept = takenOver.union(names.map(Name.init))
@@ -216,7 +219,11 @@ final class GroupFollower {
                 guard outcomes.first?.obstacle == nil else { return hold(group) }
                 // After a long wait, the group may have started on the source again.
                 guard context.now - start < context.limits.requestTimeout else { return conclude(group, isAdmitted: false) }
-                if arrivals[group]?.moves == true { move(group, upTo: pass.image.mirrors.adoptions) } else { conclude(group, isAdmitted: true) }
+                if arrivals[group]?.moves == true {
+                    move(group, upTo: pass.image.mirrors.adoptions)
+                } else {
+                    conclude(group, isAdmitted: true)
+                }
             }
         }
     }
@@ -234,7 +241,9 @@ final class GroupFollower {
         context.decide { image -> MetadataDecision<String?> in
             let places = image.mirrors.ledger(of: link).groups
             if case .moved(let known) = places[Name(group)], known >= adoption { return MetadataDecision([], nil) }
-            guard image.mirrors.link(link)?.isReverting == false else { return MetadataDecision([], "the link is going back to the source") }
+            guard image.mirrors.link(link)?.isReverting == false else {
+                return MetadataDecision([], "the link is going back to the source")
+            }
             guard places.count < Self.placesMax || places[Name(group)] != nil else {
                 return MetadataDecision([], "\(Self.placesMax) groups have moved, which is the limit")
             }

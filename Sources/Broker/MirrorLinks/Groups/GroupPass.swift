@@ -59,7 +59,8 @@ struct GroupPass {
                 case .failure(let failure): found.set(position, .failure(failure))
                 case .success(let remote):
                     let watch = observe(group.name, remote) ?? CommitWatch(remote, at: context.now)
-                    let facts = GroupFacts(name: group.name, link: link, image: image, watch: watch, now: start, quiet: context.limits.groupQuiet)
+                    let facts = GroupFacts(
+                        name: group.name, link: link, image: image, watch: watch, now: start, quiet: context.limits.groupQuiet)
                     addLocalState(to: facts) { found.set(position, $0) }
                 }
             }
@@ -94,12 +95,15 @@ struct GroupPass {
         let partitions = topics.filter { link.isReverting || facts.isHeld($0) }.compactMap(facts.topic).flatMap { topic in
             topic.record.partitions.enumerated().map { (key: GroupPartition(topic: topic.name, partition: Int32($0)), group: $1.group) }
         }
-        let requests = partitions.map { ShareStateRequest(group: facts.name, partition: $0.group, operation: .describe(from: 0, rangesMax: 0)) }
+        let requests = partitions.map {
+            ShareStateRequest(group: facts.name, partition: $0.group, operation: .describe(from: 0, rangesMax: 0))
+        }
         context.gateway.shareStates.perform(requests) { results in
             for (partition, result) in zip(partitions, results) {
                 switch result {
                 case .success(let state): if state.startOffset >= 0 { facts.local[partition.key] = CopiedOffset(state.startOffset) }
-                case .failure(let code): return done(.failure(SourceFailure(.unreachable, "its start offsets cannot be read here: \(code)")))
+                case .failure(let code):
+                    return done(.failure(SourceFailure(.unreachable, "its start offsets cannot be read here: \(code)")))
                 }
             }
             done(.success(facts))

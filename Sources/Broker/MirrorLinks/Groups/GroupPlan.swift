@@ -50,7 +50,9 @@ struct GroupFacts {
     }
 
     /// Whether the source's offsets count for this topic.
-    func isHeld(_ name: String) -> Bool { image.topics[name].flatMap { image.mirrors.link(holding: self.name, in: $0.id) }?.name == link.name }
+    func isHeld(_ name: String) -> Bool {
+        image.topics[name].flatMap { image.mirrors.link(holding: self.name, in: $0.id) }?.name == link.name
+    }
 
     func raftGroup(_ key: GroupPartition) -> RaftGroupID? { image.partition(key.topic, key.partition)?.group }
 
@@ -61,7 +63,9 @@ struct GroupFacts {
         return (incoming + outgoing).compactMap(raftGroup)
     }
 
-    func needsCheck(_ key: GroupPartition, isArrival: Bool) -> Bool { isArrival || local[key] != source.offsets[key] || renewed.contains(key) }
+    func needsCheck(_ key: GroupPartition, isArrival: Bool) -> Bool {
+        isArrival || local[key] != source.offsets[key] || renewed.contains(key)
+    }
 }
 
 /// Decides which offsets of a group are copied, in which direction, and whether the group may start here.
@@ -87,7 +91,9 @@ struct GroupPlan {
         obstacle = activity ?? obstacle
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
         let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
-        if place != nil && place != .remaining { judgeMoved() } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
+        if place != nil && place != .remaining {
+            judgeMoved()
+        } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
             (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")
         }
         if facts.link.isReverting { planReturn(progress) }
@@ -105,12 +111,15 @@ struct GroupPlan {
         let source = facts.source
         if source.isRunning {
             return source.members.isEmpty
-                ? "it is rebalancing on the source" : "it has \(Phrase.count(source.members.count, "member")) on the source: \(Phrase.list(source.members))"
+                ? "it is rebalancing on the source"
+                : "it has \(Phrase.count(source.members.count, "member")) on the source: \(Phrase.list(source.members))"
         }
         if let key = source.unsettled.first(where: { facts.isHeld($0.topic) }) {
             return "its offset in \(key.topic)-\(key.partition) is not stable on the source, usually because of an open transaction"
         }
-        guard !isQuiet, isCommitting || !source.hasProtocol, source.offsets.keys.contains(where: { facts.isHeld($0.topic) }) else { return nil }
+        guard !isQuiet, isCommitting || !source.hasProtocol, source.offsets.keys.contains(where: { facts.isHeld($0.topic) }) else {
+            return nil
+        }
         return "it commits on the source without members, and counts as stopped after \(facts.quiet.milliseconds) ms without a commit"
     }
 

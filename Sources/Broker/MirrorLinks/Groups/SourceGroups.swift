@@ -68,7 +68,9 @@ struct SourceGroups {
     }
 
     func commit(_ offsets: CopiedOffsets, of name: String, isShareGroup: Bool, done: @escaping Done<Void>) {
-        let topics = Dictionary(grouping: offsets.sorted { $0.key.partition < $1.key.partition }, by: \.key.topic).sorted { $0.key < $1.key }
+        let topics = Dictionary(grouping: offsets.sorted { $0.key.partition < $1.key.partition }, by: \.key.topic).sorted {
+            $0.key < $1.key
+        }
         func finish(_ codes: Result<[ErrorCode], SourceFailure>) {
             done(codes.flatMap { $0.first { !$0.isNone }.map { .failure(rejection($0, of: name)) } ?? .success(()) })
         }
@@ -140,7 +142,9 @@ struct SourceGroups {
                 guard let group = response.groups.first else { return nil }
                 return Description(
                     code: group.errorCode, state: group.groupState, members: group.members.map { ($0.clientId, $0.clientHost) },
-                    topics: group.members.flatMap { MirroredOffsets.subscribedTopics(in: $0.memberMetadata, protocolType: group.protocolType) },
+                    topics: group.members.flatMap {
+                        MirroredOffsets.subscribedTopics(in: $0.memberMetadata, protocolType: group.protocolType)
+                    },
                     hasProtocol: !group.protocolType.isEmpty)
             }
         case .consumer:
@@ -182,7 +186,9 @@ struct SourceGroups {
                 finish(
                     result.map { response in
                         for topic in response.groups.flatMap(\.topics) {
-                            for item in topic.partitions { add(topic.topic, item.partitionIndex, item.errorCode, CopiedOffset(item.startOffset)) }
+                            for item in topic.partitions {
+                                add(topic.topic, item.partitionIndex, item.errorCode, CopiedOffset(item.startOffset))
+                            }
                         }
                         return response.groups.first?.errorCode ?? .unknownServerError
                     })
@@ -194,7 +200,9 @@ struct SourceGroups {
                 result.map { response in
                     for topic in response.topics {
                         for item in topic.partitions {
-                            add(topic.name, item.partitionIndex, item.errorCode, CopiedOffset(item.committedOffset, metadata: item.metadata ?? ""))
+                            add(
+                                topic.name, item.partitionIndex, item.errorCode,
+                                CopiedOffset(item.committedOffset, metadata: item.metadata ?? ""))
                         }
                     }
                     return response.errorCode

@@ -45,7 +45,8 @@ final class PhaseDriver {
         guard !paused.isEmpty || !queued.isEmpty else { return done(context.limits.topicInterval) }
         let again = { [limits = context.limits] in done(limits.pollInterval * (isUrgent ? 1 : 8)) }
         if !queued.isEmpty, context.now >= restUntil {
-            return commit(queued.batch(of: context.limits.batchPartitions, weight: \.record.partitions.count).map(PhaseRules.begin), done: again)
+            return commit(
+                queued.batch(of: context.limits.batchPartitions, weight: \.record.partitions.count).map(PhaseRules.begin), done: again)
         }
         context.progress(of: paused, timeout: context.limits.drainMax / 4) { [self] progress in
             askMirror(about: paused.filter { $0.state.phase == .yielding }, progress)
@@ -76,11 +77,14 @@ final class PhaseDriver {
         for (position, (step, topics)) in requests.enumerated() {
             let asked = topics.map { topic in
                 var handover = TopicHandover(topic)
-                (handover.serial, handover.failure) = (topic.state.mirrorSerial, step == .cancel ? PhaseRules.delay(of: topic, progress) : "")
+                (handover.serial, handover.failure) = (
+                    topic.state.mirrorSerial, step == .cancel ? PhaseRules.delay(of: topic, progress) : ""
+                )
                 return handover
             }
             source.handOver(asked, step) { [self] reply in
-                yieldDelay = !reply.code.isNone ? reply.message : step == .cancel ? asked[0].failure : "the other cluster is still promoting"
+                yieldDelay =
+                    !reply.code.isNone ? reply.message : step == .cancel ? asked[0].failure : "the other cluster is still promoting"
                 let mirrors = reply.handoversByID
                 let ended = topics.compactMap { PhaseRules.endYield($0, mirror: mirrors[$0.state.sourceID], isDrained: step == .promote) }
                 decided.set(position, reply.code.isNone ? ended : [])

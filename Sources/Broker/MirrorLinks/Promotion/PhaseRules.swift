@@ -111,12 +111,16 @@ enum PhaseRules {
         guard let mirror else { return resume("its mirror was deleted") }
         switch mirror.phase {
         case .draining: return nil
-        case .copying: return mirror.serial == topic.state.mirrorSerial ? nil : resume(mirror.failure.isEmpty ? "its mirror has changed" : mirror.failure)
+        case .copying:
+            return mirror.serial == topic.state.mirrorSerial
+                ? nil : resume(mirror.failure.isEmpty ? "its mirror has changed" : mirror.failure)
         case .yielding: return resume("both clusters were asked to yield")
         case .promoted, .forced, .writingBack, .local:
             guard isDrained, !mirror.isBusy else { return nil }
             var next = topic.state.entering(.copying)
-            (next.mirroredSince, next.groupRule, next.isFailingBack, next.isReversed, next.savedRecords) = (next.serial, .pending, true, false, [])
+            (next.mirroredSince, next.groupRule, next.isFailingBack, next.isReversed, next.savedRecords) = (
+                next.serial, .pending, true, false, []
+            )
             return TopicTransition(topic, to: next)
         }
     }

@@ -51,7 +51,8 @@ struct PromotionAftercare {
             guard reply.code.isNone, !ready.isEmpty else { return done() }
             context.change { image in
                 let adoption = image.mirrors.adoptions + 1
-                let changes = TopicTransition.changes(ready.map { TopicTransition($0) { ($0.groupRule, $0.adoption) = (.all, adoption) } }, in: image)
+                let changes = TopicTransition.changes(
+                    ready.map { TopicTransition($0) { ($0.groupRule, $0.adoption) = (.all, adoption) } }, in: image)
                 return changes.isEmpty ? [] : [.placeGroups(link: link, reply.remainingGroups, .moved(upTo: adoption))] + changes
             } done: { _ in
                 done()
@@ -87,7 +88,9 @@ extension LinkSource {
             }
             return decision
         } done: { result in
-            if case .success(let names) = result, !names.isEmpty { log(.warning, "copies the stopped partitions of \(Phrase.list(names)) afresh") }
+            if case .success(let names) = result, !names.isEmpty {
+                log(.warning, "copies the stopped partitions of \(Phrase.list(names)) afresh")
+            }
             done(result)
         }
     }

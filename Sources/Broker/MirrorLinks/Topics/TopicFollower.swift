@@ -28,7 +28,8 @@ struct SourceTopics {
     ) {
         guard !topics.isEmpty else { return done(.success(([], [:]))) }
         var request = DescribeConfigsRequest()
-        request.resources = topics.map { topic in .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, topic.name, nil) } }
+        request.resources = topics.map { topic in .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, topic.name, nil) }
+        }
         client.sendToAny(request, versions: 1...4) { result in
             done(
                 result.map { response in
@@ -44,7 +45,8 @@ struct SourceTopics {
                         }
                         topics[index].settings = found.configs.compactMap { config in
                             // 1 is DYNAMIC_TOPIC_CONFIG, and 5 is DEFAULT_CONFIG.
-                            let origin: SourceTopic.Setting.Origin = config.configSource == 1 ? .topic : config.configSource == 5 ? .builtIn : .broker
+                            let origin: SourceTopic.Setting.Origin =
+                                config.configSource == 1 ? .topic : config.configSource == 5 ? .builtIn : .broker
                             return config.value.map { SourceTopic.Setting(name: config.name, value: $0, origin: origin) }
                         }
                     }
@@ -186,7 +188,9 @@ final class TopicFollower {
                     if !created.isEmpty { source.log(.info, "mirrors \(Phrase.list(created.map(\.name)))") }
                     backlog.removeFirst(min(backlog.count, described.count))
                     // Waiting for the elections keeps a large source from starting all of them at once.
-                    context.gateway.leaderWaits.whenLed(created.flatMap { $0.partitions.map(\.group) }, within: context.limits.requestTimeout) {
+                    context.gateway.leaderWaits.whenLed(
+                        created.flatMap { $0.partitions.map(\.group) }, within: context.limits.requestTimeout
+                    ) {
                         [self] in apply(topics.dropFirst(described.count), done: done)
                     }
                 }

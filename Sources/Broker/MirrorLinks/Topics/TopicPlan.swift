@@ -48,9 +48,12 @@ struct TopicPlan: Sendable {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
                 return skip(.note, "topic-deleted", "it was deleted here", "To mirror it again, run `martlet mirror recopy \(link)`")
             }
-            if PendingRestore(in: image) != nil { return skip(.warning, "restore-pending", "a restore is in progress", "Finish the restore") }
+            if PendingRestore(in: image) != nil {
+                return skip(.warning, "restore-pending", "a restore is in progress", "Finish the restore")
+            }
             guard image.mirrors.link(link)?.addsTopics == false else { return .create }
-            return skip(.warning, "topic-late", "the link has been promoted", "To mirror it, name it in `martlet mirror update \(link) --topics`")
+            return skip(
+                .warning, "topic-late", "the link has been promoted", "To mirror it, name it in `martlet mirror update \(link) --topics`")
         }
         guard let state = image.mirrors[local.id], state.link == link else {
             // The source mirrors this cluster's topic, or an earlier link has moved it.
@@ -126,7 +129,8 @@ struct TopicPlan: Sendable {
         }
         guard !operations.isEmpty else { return commands }
         let alteration = ConfigAlteration(resource: .topic(topic.name), operations: operations, replacesAll: false)
-        let decision = unguarded.alterConfigs([alteration], node: node, staticConfigs: staticConfigs, hasArchive: hasArchive, limits: limits)
+        let decision = unguarded.alterConfigs(
+            [alteration], node: node, staticConfigs: staticConfigs, hasArchive: hasArchive, limits: limits)
         if case let error?? = decision.value.first { findings.append(rejection("the settings of \(topic.name) are not copied", error)) }
         return commands + decision.commands
     }
@@ -138,7 +142,8 @@ struct TopicPlan: Sendable {
         let broker = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
         var (configs, omitted) = ([String: String](), [String]())
         for setting in settings where setting.origin != .builtIn || MirroredSettings.essential.contains(setting.name) {
-            if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true {
+            if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
+            {
                 let text = "topic \(topic) uses tiered storage on the source, but keeps all its records on the nodes' disks here"
                 findings.append(MirrorFinding(.warning, "topic-tiered", text, remedy: "Set \(setting.name) with `martlet topics alter`"))
             }
@@ -159,6 +164,7 @@ struct TopicPlan: Sendable {
 
     private func rejection(_ text: String, _ error: OperationError) -> MirrorFinding {
         MirrorFinding(
-            .blocker, "topic-rejected", "\(text): \(error.message ?? "\(error.kind)")", remedy: "Remove the cause; the link retries by itself")
+            .blocker, "topic-rejected", "\(text): \(error.message ?? "\(error.kind)")",
+            remedy: "Remove the cause; the link retries by itself")
     }
 }

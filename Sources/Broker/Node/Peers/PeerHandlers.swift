@@ -90,7 +90,8 @@ struct PeerHandlers: Sendable {
         table.add(PartitionProgressCall.self) { call, _, respond in
             gather(from: cores) { core -> [PartitionProgress] in
                 guard let mirrors = core.mirrors else { return [] }
-                return (call.groups.map(mirrors.reports(of:)) ?? mirrors.reports).filter { $0.link == call.link }.map(PartitionProgress.init)
+                return (call.groups.map(mirrors.reports(of:)) ?? mirrors.reports).filter { $0.link == call.link }.map(
+                    PartitionProgress.init)
             } done: {
                 respond($0.flatMap { $0 })
             }
