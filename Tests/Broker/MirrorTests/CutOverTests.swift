@@ -146,7 +146,11 @@ import Testing
         // These leaders write nothing, and pass the source's epoch.
         for _ in 0..<3 { try mirror.node.restart() }
         try mirror.enter(.yielding)
+        source.held = [.fetch]
         try mirror.enter(.copying)
+        #expect(try mirror.report.phase == .starting)
+        source.held = []
+        try mirror.run()
         if value == "v" {
             #expect(try mirror.batches().map(\.bytes) == source.log.map(\.bytes))
         } else {

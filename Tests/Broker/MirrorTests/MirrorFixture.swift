@@ -18,6 +18,9 @@ final class MirrorFixture {
     var settings = LinkSettings()
 
     init(partitions: Int32 = 1, limits: Limits = Limits()) throws {
+        // The controller must not end a drain by itself.
+        var limits = limits
+        (limits.links.pollInterval, limits.links.drainMax) = (.seconds(3600), .seconds(3600))
         node = try NodeFixture(partitions: partitions, limits: limits)
         source.partitions = partitions
         settings.bootstrap = [SourceAddress(host: "source.example", port: 9092)]

@@ -227,6 +227,8 @@ final class MirrorLeader: MirrorLeading {
         if progress?.phase == .cutOff { return .promoting }
         if partition.isRecreated || progress?.stop != nil { return .stopped }
         guard let progress else { return .starting }
+        // It is not known yet whether the source has the partition's own records.
+        if progress.isDemoted, progress.firstOffset == log.endOffset, !copier.isFollowing { return .starting }
         guard progress.phase == .draining else { return .copying }
         guard let endQuery, endQuery.version == progress.version, let end = endQuery.end, copier.isFollowing else { return .draining }
         return log.endOffset >= end && log.openTransactions.isEmpty ? .drained : .draining
