@@ -18,7 +18,15 @@ from harness.records import fresh
 from harness.waiting import DEADLINE, T, until
 from harness.wire import Wire
 
-SETTINGS = {"group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 200}
+SETTINGS = {
+    "group.initial.rebalance.delay.ms": 0,
+    "log.cleaner.backoff.ms": 200,
+    "limits.links.topic-interval-ms": 500,
+    "limits.links.offset-interval-ms": 500,
+    "limits.links.group-quiet-ms": 2000,
+    # A busy machine must not make a promotion give up.
+    "limits.links.drain-max-ms": 10_000,
+}
 
 
 class Stored(NamedTuple):

@@ -13,7 +13,7 @@ from harness.admin import Metrics
 from harness.certificates import Certificates
 from harness.console import Api
 from harness.logins import PLAIN, SCRAM_256, SCRAM_512, Login
-from harness.mirror import Link, Site
+from harness.mirror import SETTINGS, Link, Site
 from harness.node import NODES, Node
 from harness.provider import AUDIENCE, ISSUER, Provider
 
@@ -56,7 +56,7 @@ def source(tmp_path_factory: pytest.TempPathFactory, certificates: Certificates,
 
 @pytest.fixture
 def target(request: pytest.FixtureRequest, new_node: Callable[..., Node], source: Node) -> Iterator[Node]:
-    node = new_node(acls.CONFIG | {"log-level": "debug", "console.listener": "plaintext"})
+    node = new_node(SETTINGS | acls.CONFIG | {"log-level": "debug", "console.listener": "plaintext"})
     request.node.stash[NODES] = [source, node]
     yield node
     assert SECRET not in node.log.read_text()

@@ -1,5 +1,6 @@
 import Environment
 import Foundation
+import KafkaProtocol
 
 /// A Kafka client's properties file, with the names of the Java client or of librdkafka.
 ///
