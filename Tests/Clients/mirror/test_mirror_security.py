@@ -41,6 +41,7 @@ def source(tmp_path_factory: pytest.TempPathFactory, certificates: Certificates,
     (directory / "keys.json").write_text(provider.public)
     settings = acls.CONFIG | {
         "sasl.enabled.mechanisms": f"{PLAIN},{SCRAM_256},{SCRAM_512},OAUTHBEARER",
+        "listener.name.login.plain.sasl.jaas.config": f'org.apache.kafka.common.security.plain.PlainLoginModule required user_mirror="{SECRET}";',
         "sasl.oauthbearer.jwks.endpoint.url": f"file:{directory}/keys.json",
         "sasl.oauthbearer.expected.audience": AUDIENCE,
         "sasl.oauthbearer.expected.issuer": ISSUER,
