@@ -54,14 +54,23 @@ package final class LinkHost {
 }
 
 /// A link's connections to its source, with what all its jobs need.
-struct LinkSource {
+final class LinkSource {
     let name: String
     let context: LinkContext
     let client: SourceClient
+    /// Sorting thousands of topics in every round of every job would keep an idle node busy.
+    private var cached: (version: UInt64?, topics: [LinkedTopic]) = (nil, [])
+
+    init(name: String, context: LinkContext, client: SourceClient) { (self.name, self.context, self.client) = (name, context, client) }
 
     /// Nil once the link is deleted.
     var link: MirrorLink? { context.image.mirrors.link(name) }
-    var topics: [LinkedTopic] { LinkedTopic.all(of: name, in: context.image) }
+
+    var topics: [LinkedTopic] {
+        let image = context.image
+        if cached.version != image.version { cached = (image.version, LinkedTopic.all(of: name, in: image)) }
+        return cached.topics
+    }
 
     func log(_ level: LogLevel, _ text: String) { context.log(level, link: name, text) }
 
@@ -74,7 +83,7 @@ struct LinkSource {
     /// The groups of all nodes. Its `failure` is nil only if no group is missing.
     func surveyGroups(refreshes: Bool, done: @escaping (LinkGroups) -> Void) {
         let timeout = refreshes ? context.limits.operationWaitMax / 2 : context.limits.requestTimeout
-        context.askAll(LinkGroupsCall(link: name, refreshes: refreshes), timeout: timeout) { parts in
+        context.askAll(LinkGroupsCall(link: name, refreshes: refreshes), timeout: timeout) { [self] parts in
             var seen: Set<Name> = []
             var all = LinkGroups(remaining: parts.flatMap(\.remaining), failure: parts.compactMap(\.failure).first)
             all.groups = parts.flatMap(\.groups).filter { seen.insert(Name($0.name)).inserted }.sorted { Name($0.name) < Name($1.name) }

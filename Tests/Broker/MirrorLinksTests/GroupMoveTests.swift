@@ -115,11 +115,24 @@ import Testing
         try pair.run { mirror.problems.isEmpty }
     }
 
-    @Test func aGroupThatRestartsOnTheSourceIsReportedAndNotOverwritten() throws {
+    @Test func aGroupThatRestartsOnTheSourceKeepsItsOffsetsWhileItRunsHere() throws {
         try pair.commit(8, on: mirror, epoch: pair.join(on: mirror).memberEpoch)
         try pair.commit(2, on: source, epoch: pair.join(on: source).memberEpoch)
         try pair.run { mirror.problems == [.mirrorGroupStuck] }
         #expect(try pair.status.findings.map(\.code) == ["group-on-both-sides"] && pair.offset(on: mirror) == 8)
+        try pair.leave(on: mirror)
+        try pair.run { try pair.offset(on: mirror) == 2 && mirror.problems.isEmpty }
+    }
+
+    @Test func copiedOffsetsDoNotExpireWhileTheSourceIsDown() throws {
+        try pair.commit(3, on: source)
+        try pair.commit(1, on: mirror, topic: "t")
+        try pair.run { try pair.offset(on: mirror) == 3 }
+        pair.unreachable = ["source"]
+        mirror.advance(by: .seconds(8 * 86_400))
+        try pair.run(for: .seconds(1))
+        let kept = try pair.ask(OffsetFetchRequest.with { ($0.groupId, $0.topics) = ("g", nil) }, version: 7, on: mirror)
+        #expect(kept.topics.map(\.name) == ["orders"])
     }
 
     @Test func goingBackReturnsTheOffsetsAndHoldsTheGroup() throws {

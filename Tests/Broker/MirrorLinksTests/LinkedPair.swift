@@ -69,6 +69,8 @@ final class LinkedPair {
             }
             try node.restart()
         }
+        // A restarted fixture repeats its random numbers, so only the time gives this topic an id of its own.
+        try run(for: .milliseconds(50))
         try create("orders", on: source)
     }
 

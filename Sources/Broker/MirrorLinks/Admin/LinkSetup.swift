@@ -67,7 +67,7 @@ struct LinkSetup {
                     name: name, sourceClusterID: cluster, isSourceMartlet: reply.code != .unsupportedVersion, settings: settings)
                 let names = Set(LinkFilter(topicsOf: link).select(all.map(\.name)))
                 client.close()
-                add(link, matching: all.filter { names.contains($0.name) }, isDryRun: isDryRun)
+                add(link, matching: all.filter { $0.partitionCount > 0 && names.contains($0.name) }, isDryRun: isDryRun)
             }
         }
     }

@@ -188,9 +188,11 @@ final class GroupFollower {
     private func run(_ pass: GroupPass, over groups: ArraySlice<(name: String, kind: SourceGroup.Kind?)>, done: @escaping () -> Void) {
         guard !groups.isEmpty, !isStopped else { return done() }
         pass.run(Array(groups.prefix(Self.batchSize))) { [self] outcomes in
+            // A group that has just moved has no members here yet, so it takes two rounds to lose it to the source.
+            let leaving = outcomes.filter { $0.losesPlace && (pass.link.isReverting || known[$0.status.name]?.outcome?.losesPlace == true) }
             for outcome in outcomes where pass.owns(outcome.status.name) || known[outcome.status.name]?.outcome == nil { note(outcome) }
             let (link, places) = (source.name, pass.image.mirrors.ledger(of: source.name).groups)
-            let lost = outcomes.filter(\.losesPlace).map(\.status.name).filter { pass.owns($0) && places[Name($0)] != nil }
+            let lost = leaving.map(\.status.name).filter { pass.owns($0) && places[Name($0)] != nil }
             let next = { [self] in run(pass, over: groups.dropFirst(Self.batchSize), done: done) }
             guard !lost.isEmpty else { return next() }
             context.change({ _ in [.placeGroups(link: link, lost, nil)] }) { [self] isCommitted in

@@ -110,7 +110,7 @@ final class PhaseDriver {
 extension LinkSource {
     /// Fails unless the reply comes from the link's source: any other cluster would report that the topics do not exist.
     func handOver(_ topics: [TopicHandover], _ step: HandoverStep, done: @escaping (MirrorReply) -> Void) {
-        client.perform(.handOver(cluster: "\(context.image.clusterID)", topics: topics, step: step)) { reply in
+        client.perform(.handOver(cluster: "\(context.image.clusterID)", topics: topics, step: step)) { [self] reply in
             guard reply.code.isNone, reply.message != client.options.clusterID else { return done(reply) }
             client.rotate()
             done(MirrorReply(.inconsistentClusterId, "the link's address leads to cluster \(reply.message)"))

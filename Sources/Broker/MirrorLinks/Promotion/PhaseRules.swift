@@ -42,6 +42,8 @@ struct TopicTransition: Sendable {
 enum PhaseRules {
     /// A leader election can make one drain too slow.
     static let promotionAttempts: UInt8 = 3
+    /// A partition that is discarded can have further elections after its last report.
+    private static let epochMargin: Int32 = 100
 
     /// Stops the writes of a topic whose turn it is.
     static func begin(_ topic: LinkedTopic) -> TopicTransition {
@@ -133,7 +135,7 @@ enum PhaseRules {
             var partition = topic.record.partitions[index]
             partition.group = RaftGroupID(image.nextGroup.rawValue + UInt64(replacements.count))
             replacements.append(.replacePartition(topic: topic.record.id, index: Int32(index), partition))
-            state.epochMin = max(state.epochMin, min(report.leaderEpoch, .max - 1) + 1)
+            state.epochMin = max(state.epochMin, min(report.leaderEpoch, .max / 2) + epochMargin)
             if let file = report.savedFile { state.savedRecords = state.savedRecords.suffix(99) + ["\(topic.name)-\(index): \(file)"] }
         }
         return replacements.isEmpty ? [] : [.setTopics([(topic.record.id, state)])] + replacements

@@ -87,7 +87,7 @@ extension LinkSource {
                 if !commands.isEmpty { decision.value.append(topic.name) }
             }
             return decision
-        } done: { result in
+        } done: { [self] result in
             if case .success(let names) = result, !names.isEmpty {
                 log(.warning, "copies the stopped partitions of \(Phrase.list(names)) afresh")
             }

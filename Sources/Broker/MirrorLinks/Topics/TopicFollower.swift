@@ -9,14 +9,15 @@ import PeerCalls
 struct SourceTopics {
     let client: SourceClient
 
-    /// All topics but the internal ones, in order of name. One that the source cannot describe has no partitions.
+    /// In order of name. An internal topic has no partitions, and neither has one that the source cannot describe.
     func list(done: @escaping (Result<[SourceTopic], SourceFailure>) -> Void) {
         client.metadata(topics: nil) { result in
             done(
                 result.map { response in
                     response.topics.compactMap { topic -> SourceTopic? in
-                        guard let name = topic.name, !topic.isInternal, !TopicName.isInternal(name) else { return nil }
-                        return SourceTopic(name: name, id: topic.topicId, partitionCount: topic.partitions.count)
+                        guard let name = topic.name else { return nil }
+                        let isInternal = topic.isInternal || TopicName.isInternal(name)
+                        return SourceTopic(name: name, id: topic.topicId, partitionCount: isInternal ? 0 : topic.partitions.count)
                     }.sorted { $0.name < $1.name }
                 })
         }
@@ -69,6 +70,7 @@ extension TopicPlan {
 final class TopicFollower {
     /// A round reads the settings of this many mirrored topics, in turn.
     private static let settingsPerRound = 200
+    private static let schemaTopics = ["_schemas", RegistryTopic.name]
 
     /// Nil while the source responds, and while no topic needs it.
     private(set) var outage: (reason: String, since: Instant)?
@@ -131,6 +133,11 @@ final class TopicFollower {
             let text = "topic \(name) is deleted on the source, or hidden from the link's user"
             let remedy = "Delete it here too, or keep it with `martlet mirror promote \(link.name) --force --topics \(name)`"
             skipped[name] = [MirrorFinding(.warning, "topic-missing", text, remedy: remedy)]
+        }
+        for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
+            let remedy = "To use this cluster's registry, run `martlet schemas import` before consumers move"
+            skipped[topic.name, default: []].append(
+                MirrorFinding(.note, "schemas-not-copied", "the source's schemas are not copied", remedy: remedy))
         }
         let current = Set((new + followed).map(\.name))
         decided = decided.filter { current.contains($0.key) }

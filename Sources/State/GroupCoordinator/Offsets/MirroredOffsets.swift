@@ -15,6 +15,7 @@ package struct CopiedOffset: Equatable, Sendable {
 /// What a mirror needs to know about a group of this cluster.
 package struct LocalGroup: Sendable {
     package var name: String
+    /// Also while the first members wait for their generation.
     package var hasMembers = false
     /// When the last member left.
     package var emptySince: WallTime?
@@ -41,7 +42,9 @@ package struct MirroredOffsets {
     package func describe(_ name: String?) -> [LocalGroup] {
         func describe(_ name: String, _ group: GroupImage) -> LocalGroup {
             LocalGroup(
-                name: name, hasMembers: group.membership.hasMembers, emptySince: group.membership.emptySince,
+                name: name,
+                hasMembers: group.membership.share == nil ? !groups.offsets.memberships.isEmpty(name) : group.membership.hasMembers,
+                emptySince: group.membership.emptySince,
                 offsets: group.offsets.withoutDeletedTopics(in: groups.state.catalog),
                 shareTopics: group.membership.share?.topicsInOrder.map(\.value.name))
         }

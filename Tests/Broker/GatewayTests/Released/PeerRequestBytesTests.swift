@@ -38,6 +38,19 @@ import TransactionCoordinator
         expect(Call.encodeResponse(try Call.decodeResponse(Call.encodeResponse(response))), expected.joined())
     }
 
+    @Test func callsOfLinks() throws {
+        let name = "00000001" + "61"
+        try expectRequest(
+            MirrorAdminCall(operation: .status(link: "a", withPartitions: true), principal: "a"), "dc", "00", name, "01", name)
+        try expectResponse(
+            of: MirrorAdminCall.self, MirrorReply(.notController, "a"), "dc", "0029", name, String(repeating: "0", count: 40))
+        try expectRequest(PartitionProgressCall(link: "a", groups: Self.groups), "dd", name, "01", Self.groupBytes)
+        try expectRequest(GroupArrivalCall(link: "a", group: "a", moves: true), "de", name, name, "01")
+        try expectRequest(LinkGroupsCall(link: "a", refreshes: false), "df", name, "00")
+        let groups = LinkGroups(shards: Self.groups, remaining: ["a"])
+        try expectResponse(of: LinkGroupsCall.self, groups, "df", Self.groupBytes, "00000000", "00000001", name, "00")
+    }
+
     @Test func whereLogsEnd() throws {
         try expectRequest(LogEndsCall(groups: Self.groups), "80", Self.groupBytes)
         let ends = [LogEnds(group: RaftGroupID(4096), start: 1, end: 258)]
