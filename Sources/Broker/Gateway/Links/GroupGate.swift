@@ -37,7 +37,7 @@ final class GroupGate {
     var isActive: Bool { cluster.hasLinks || !held.isEmpty }
 
     /// Calls `resume` with whether the request may be served: at once if nothing holds it, and otherwise in order of arrival.
-    /// - Parameter moves: whether the request makes this cluster the group's. Fetching offsets does not, because monitoring tools do it too.
+    /// - Parameter moves: whether the request makes this cluster the group's. Fetching offsets does not: monitoring tools do it too.
     func pass(_ request: Request, of group: String, reading topics: [String], moves: Bool = true, resume: @escaping (Bool) -> Void) {
         let image = cluster.metadata
         let mirrored = topics.compactMap { image.topics[$0]?.id }.filter { image.mirrors[$0] != nil }
