@@ -39,7 +39,8 @@ import Testing
         scripted.connect().connection.received(Frames.request(1), at: .origin)
         let commit = SimulatedMember(fixture, group: String(repeating: "g", count: 40_000)).commitRequest(5)
         let core = fixture.cores[0].gateway
-        let handler = OffsetCommitHandler(cluster: core.cluster, coordinatorClient: core.coordinatorClient, disconnects: core.disconnects)
+        let handler = OffsetCommitHandler(
+            cluster: core.cluster, coordinatorClient: core.coordinatorClient, disconnects: core.disconnects, gate: core.groupGate)
         handler.handle(commit, scripted.server.requests[0])
         for _ in 0..<10 { fixture.advance(by: .milliseconds(5)) }
         try fixture.restart()
