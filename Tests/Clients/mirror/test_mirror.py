@@ -87,6 +87,27 @@ def test_applications_move_one_at_a_time_while_nodes_are_killed(link: Link) -> N
         migration.check(link.target)
 
 
+def test_groups_of_the_new_protocols_move_when_they_have_left_the_source(link: Link) -> None:
+    source, target, group, queue = link.source, link.target, link.name, f"{link.name}-queue"
+    source.write(topic := source.create(link.name), 10)
+    source.run("groups", "configure", queue, "--config=share.auto.offset.reset=earliest")
+    link.create()
+    settings = {"group.protocol": "consumer", "auto.offset.reset": "earliest"}
+    with contextlib.ExitStack() as on_target:
+        with source.consumer(group, settings) as old, contextlib.closing(Worker("java", source.address, queue, topic)) as old_worker:
+            old.subscribe([topic])
+            assert len(old.consume(10, DEADLINE)) == 10
+            until("the queue is worked off", lambda: len(set(old_worker.values)) == 10)
+            new = on_target.enter_context(target.consumer(group, settings))
+            new.subscribe([topic])
+            worker = on_target.enter_context(contextlib.closing(Worker("java", target.address, queue, topic)))
+            link.wait("both wait", lambda: link.states("groups") == {group: "waiting", queue: "waiting"})
+            old.commit(asynchronous=False)
+        source.write(topic, 1)
+        record = new.poll(DEADLINE)
+        assert record.offset() == 10 and set(link.wait("the queue moves", lambda: worker.values)) == {record.value().decode()}
+
+
 def test_promotion_is_by_topic_and_reports_a_forgotten_producer(link: Link) -> None:
     source, target = link.source, link.target
     first, second = (source.create(f"{link.name}-{name}") for name in ("first", "second"))

@@ -42,7 +42,7 @@ export const visible = (text) =>
 
 /** A message of the node's as a sentence.
  * @param {string} text */
-export const sentence = (text) => visible(text).replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()).replace(/\.?$/, ".");
+export const sentence = (text) => visible(text).replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()).replace(/(?<![.?])$/, ".");
 
 /** @param {(number | undefined)[]} values */
 export const sum = (values) => values.reduce((/** @type {number} */ all, value) => all + (value ?? 0), 0);

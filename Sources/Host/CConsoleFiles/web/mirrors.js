@@ -33,7 +33,7 @@ function summary({ topics, groups, findings, bytesPerSecond }) {
       "Rate limit": bytesPerSecond > 0 ? `${size(bytesPerSecond)}/s` : "none",
     }),
     findings.map(({ severity, text, remedy }) => {
-      const content = [sentence(text), remedy && ` Next: ${visible(remedy)}`];
+      const content = [text, remedy].filter(Boolean).map(sentence).join(" ").split("`").map((part, index) => (index % 2 ? h("code", {}, part) : part));
       return severity === "note" ? h("p.muted", {}, content) : notice(severity === "blocker" ? "bad" : "warn", content);
     }),
   ];
