@@ -122,6 +122,21 @@ import Testing
         try pair.succeed(.fenceSource(link: "old", topics: [], isDryRun: false))
         try pair.run(for: .seconds(2))
         #expect(try pair.produce(1, on: pair.source) == -1 && pair.produce(1, on: pair.mirror) == 0)
+        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        try pair.link { $0.copiesAcls = true }
+        #expect(try pair.produce(1, on: pair.mirror) == 1)
+    }
+
+    @Test func aPromotedTopicKeepsTheAclsThatTheSourceDeletes() throws {
+        let pair = try withAuthorizer()
+        let rules = ["orders", "orders-2"].map { AccessRule(.allow, .all, on: ResourcePattern(.topic, $0), to: "User:*") }
+        try pair.create("orders-2", on: pair.source)
+        commit([.addRules(rules)], on: pair.source)
+        try pair.link { $0.copiesAcls = true }
+        try pair.succeed(.promotion(["orders"]))
+        commit([.removeRules(rules)], on: pair.source)
+        try pair.run(for: .seconds(2))
+        #expect(pair.mirror.image.acls.inOrder == [rules[0]])
     }
 
     @Test func onlyAnAdministratorChangesLinks() throws {

@@ -18,6 +18,12 @@ struct AccessPlan: Sendable {
         AccessRule(.deny, .write, on: ResourcePattern(.topic, topic), to: AccessRule.everybody.text)
     }
 
+    /// Whether the ACL is about one topic, which this link or an earlier one has promoted.
+    private static func namesMovedTopic(_ rule: AccessRule, in image: MetadataImage) -> Bool {
+        guard rule.resource.type == .topic, !rule.resource.isPrefix, let topic = image.topics[rule.resource.name.text] else { return false }
+        return image.mirrors[topic.id]?.phase.acceptsWrites == true
+    }
+
     /// - Returns: why some are not copied.
     func decide(acls wanted: [RequestedAcl], in image: MetadataImage) -> MetadataDecision<[String]> {
         guard image.mirrors.link(link) != nil else { return MetadataDecision([], []) }
@@ -27,9 +33,10 @@ struct AccessPlan: Sendable {
         let parsed = blank.createRules(wanted)
         var (valid, reasons) = (Set<AccessRule>(), parsed.value.compactMap { $0?.message })
         for case .addRules(let rules) in parsed.commands { valid.formUnion(rules) }
-        valid.subtract(LinkedTopic.all(of: link, in: image).filter(\.state.phase.isPromoted).map { Self.fence(of: $0.name) })
-        let added = valid.filter { !image.acls.contains($0) }.sorted()
-        let removed = Set(image.mirrors.ledger(of: link).acls).subtracting(valid).sorted()
+        // The source's operator fences a topic that has moved, or deletes its ACLs. Neither may stop its clients here.
+        let fences = valid.filter { Self.namesMovedTopic($0, in: image) && $0 == Self.fence(of: $0.resource.name.text) }
+        let added = valid.subtracting(fences).filter { !image.acls.contains($0) }.sorted()
+        let removed = Set(image.mirrors.ledger(of: link).acls).subtracting(valid).filter { !Self.namesMovedTopic($0, in: image) }.sorted()
         var commands: [MetadataCommand] = []
         if image.acls.count + added.count > MetadataImage.aclsMax {
             reasons.append("the limit of \(MetadataImage.aclsMax) ACLs is reached")
