@@ -15,8 +15,14 @@ package final class ProducerIDBlock {
     package static let limit: Int64 = 1 << 53
 
     /// Above the ids of Kafka, which counts from 0, and above those of releases that used the time alone.
-    static func base(of cluster: KafkaUUID) -> Int64 { 1 << 44 + Int64(cluster.low % (1 << 52)) }
+    private static let baseMin: Int64 = 1 << 44
 
+    /// Zero while an earlier release may run. It adds no base, so the time would no longer protect it once the ids are far above that.
+    private static func base(in image: MetadataImage) -> Int64 {
+        ClusterState.expects(.mirrors, in: image) ? baseMin + Int64(image.clusterID.low % (1 << 52)) : 0
+    }
+
+    private let cluster: ClusterState
     private let controllerClient: ControllerClient
     private let clock: any Clock
     private let node: NodeID
@@ -25,11 +31,13 @@ package final class ProducerIDBlock {
     private var waiting: [(Result<Int64, ErrorCode>) -> Void] = []
     private var isRequesting = false
 
-    init(controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
+    init(cluster: ClusterState, controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
+        self.cluster = cluster
         (self.controllerClient, self.clock, self.node, self.mutant) = (controllerClient, clock, node, mutant)
     }
 
     func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
+        discardBlockWithoutBase()
         if let id = ids.popFirst() { return done(.success(id)) }
         waiting.append(done)
         requestBlock()
@@ -37,8 +45,14 @@ package final class ProducerIDBlock {
 
     /// An unused producer id; nil: the block is used up, and the next one has been requested.
     package func take() -> Int64? {
+        discardBlockWithoutBase()
         if ids.isEmpty { requestBlock() }
         return ids.popFirst()
+    }
+
+    /// The other cluster of a link may have the same block.
+    private func discardBlockWithoutBase() {
+        if ids.lowerBound < Self.baseMin, cluster.hasLinks { ids = 0..<0 }
     }
 
     private func requestBlock() {
@@ -47,7 +61,7 @@ package final class ProducerIDBlock {
         let (node, mutant) = (node, mutant)
         let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
         controllerClient.perform { image in
-            let first = max(Self.base(of: image.clusterID) + lowest, image.nextProducerID)
+            let first = max(1, Self.base(in: image) + lowest, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
             return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
         } done: { [weak self] result in

@@ -35,7 +35,7 @@ final class Producer: SimulatedClient {
     private(set) var acknowledged = 0
 
     private static let patience: Int64 = 1_500_000_000
-    /// Below all ids that InitProducerId allocates.
+    /// Outside the ranges from which InitProducerId allocates.
     private static let firstID: Int64 = 1 << 40
 
     /// - Parameter batchesMax: the total number of batches to produce, at most.
