@@ -148,4 +148,14 @@ import Testing
         try pair.succeed(.revert(link: "old", cancels: false, isDryRun: false))
         try pair.run { try source.end == 13 && pair.offset(on: source) == 12 }
     }
+
+    @Test func aTopicWhoseValidationWouldRejectEveryWriteIsPromotedOnlyByForce() throws {
+        let configs = ["confluent.value.schema.validation": "true", "schema.validation.payload": "true"]
+        try pair.create("orders-2", on: source, configs: configs)
+        let refusal = try pair.perform(.promotion())
+        #expect(refusal.code == .policyViolation && refusal.findings.map(\.code).contains("schemas-missing"))
+        #expect(mirror.image.topics["orders-2"]?.configs == configs)
+        let forced = try pair.succeed(.promotion { $0.isForced = true })
+        #expect(forced.findings.map(\.code).contains("schemas-missing"))
+    }
 }

@@ -73,6 +73,15 @@ struct LinkFindings {
         }
     }
 
+    /// A topic's validation follows the source, but its schemas do not.
+    func missingSchemas(in image: MetadataImage, _ severity: MirrorFinding.Severity) -> [MirrorFinding] {
+        guard image.topics[RegistryTopic.name] == nil else { return [] }
+        let names = following.filter { SchemaValidation($0.record.configs) != nil }.map(\.name)
+        let text = "this cluster has no schemas, so schema validation rejects the writes to \(Phrase.list(names))"
+        let remedy = "Run `martlet schemas import --from URL`, or turn the validation off: on the source, or here once promoted"
+        return names.isEmpty ? [] : [MirrorFinding(severity, "schemas-missing", text, remedy: remedy)]
+    }
+
     static func saved(_ place: String) -> MirrorFinding {
         MirrorFinding(.warning, "records-saved", "records that only one cluster had are saved and discarded: \(place)")
     }

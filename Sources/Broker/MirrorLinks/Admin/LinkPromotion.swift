@@ -45,6 +45,7 @@ struct LinkPromotion {
                         let words = LinkFindings(link: name, topics: topics, progress: progress)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
+                        findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
                             findings.append(
@@ -61,12 +62,17 @@ struct LinkPromotion {
         let topics = target.topics
         context.progress(of: topics) { progress in
             let names = topics.filter { !$0.state.phase.acceptsWrites }.map(\.name)
-            var findings = LinkFindings(link: name, topics: topics, progress: progress).losses
+            let words = LinkFindings(link: name, topics: topics, progress: progress)
+            // Nothing blocks a forced promotion.
+            var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
+            uncopied += target.session.topics.findings.filter { $0.code == "schemas-not-copied" }
+            let missing = words.missingSchemas(in: context.image, .warning) + uncopied
+            var findings = words.losses + missing
             let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
             findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
-            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, []) }
+            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, missing) }
         }
     }
 

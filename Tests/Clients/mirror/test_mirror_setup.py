@@ -1,0 +1,28 @@
+"""What an operator gives to a new link, and what the link leaves to the operator."""
+
+from collections.abc import Callable
+
+import pytest
+
+from harness import schemas
+from harness.mirror import SETTINGS, Link, Site
+from harness.node import Node
+
+pytestmark = pytest.mark.sleeps(seconds=5)
+
+
+def test_a_standby_reports_the_users_and_schemas_that_it_lacks(new_node: Callable[..., Node]) -> None:
+    source, target = (new_node(SETTINGS | {"schema-registry.listen": "127.0.0.1:0"}) for _ in range(2))
+    link = Link(Site(source), Site(target))
+    link.source.create(link.name)
+    for node, user in [(source, "alice"), (source, "bob"), (target, "bob")]:
+        node.martlet("users", "set", user, stdin="secret\n")
+    for fields in ["a", "ab"]:
+        schema_id = schemas.register(source, "orders-value", schemas.record(*fields))
+        target.martlet("schemas", "import", "--from", schemas.url(source))
+        assert schemas.call(target, "GET", f"/schemas/ids/{schema_id}")["schema"] == schemas.record(*fields)
+    link.create("--read-only")
+    assert link.finding("users-missing").endswith(": alice")
+    source.kill()
+    report = link.run("promote", "--force", "--execute")
+    assert "alice" in report and "schemas import" in report
