@@ -190,4 +190,19 @@ import Testing
         let id = try node.ask(request, version: 1, on: node.connect(), as: InitProducerIdResponse.self).producerId
         #expect(abs(id - node.environment.clock.wallTime.milliseconds) < 10_000)
     }
+
+    @Test func aDryRunFailsWhileTheSourceDeniesRecordsOrOffsets() throws {
+        let pair = try withAuthorizer()
+        try pair.produce(1, on: pair.source)
+        try pair.commit(1, on: pair.source)
+        let rules = [
+            AccessRule(.allow, .all, on: ResourcePattern(.topic, "orders"), to: "User:*"),
+            AccessRule(.deny, .read, on: ResourcePattern(.topic, "orders"), to: "User:*"),
+            AccessRule(.deny, .all, on: ResourcePattern(.group, "g"), to: "User:*"),
+        ]
+        commit([.addRules(rules)], on: pair.source)
+        try pair.link()
+        let findings = try pair.perform(.promotion { $0.isDryRun = true }).findings
+        #expect(findings.filter { $0.severity == .blocker }.map(\.code) == ["copy-not-started", "group-not-copied"])
+    }
 }

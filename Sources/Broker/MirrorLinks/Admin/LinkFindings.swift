@@ -129,6 +129,9 @@ struct LinkFindings {
         ) {
             $0.stage != .stopped && $0.lag > 0 && $0.lagMilliseconds > drainMax.milliseconds
         }
+        add(.blocker, "copy-not-started", "the copy has not started in", "Check the source, and the ACLs of the link's user there") {
+            $0.stage != .stopped && $0.trouble != nil && ($0.stage == .starting || $0.sourceEnd < 0)
+        }
         let stop = "Stop transactional applications before the promotion, and start them on this cluster after it"
         add(.blocker, "open-transaction", "transactions are open in", stop) { $0.openTransactions > 0 }
         add(.warning, "transactional-producer", "transactional producers have written to", stop) { $0.transactionalProducers > 0 }
@@ -139,7 +142,10 @@ struct LinkFindings {
         let names = Set(following.map(\.name))
         for group in groups.groups where group.topics.isEmpty || !names.isDisjoint(with: group.topics) {
             guard group.state == .onSource || !group.sourceMembers.isEmpty else {
-                findings += finding(about: group).map { [$0] } ?? []
+                guard var found = finding(about: group) else { continue }
+                // A group that cannot be read may still run on the source.
+                if group.hasFailed, group.state != .moved, clients == .blocker { found.severity = .blocker }
+                findings.append(found)
                 continue
             }
             let members = group.sourceMembers.isEmpty ? "" : " (\(Phrase.list(group.sourceMembers)))"

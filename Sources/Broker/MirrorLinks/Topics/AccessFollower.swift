@@ -170,6 +170,12 @@ final class AccessFollower {
 
     private func findMissingUsers(done: @escaping Done) {
         source.client.sendToAny(DescribeUserScramCredentialsRequest.with { $0.users = nil }) { [context] result in
+            // Without the same ACL, ListGroups silently omits the groups that the user may not describe.
+            if case .success(let response) = result, response.errorCode == .clusterAuthorizationFailed {
+                let text = "the source hides its SCRAM users from the link, and may hide groups, whose offsets are then not copied"
+                let remedy = "On the source, allow the link's user Describe on the cluster and on the groups"
+                return done([MirrorFinding(.warning, "cluster-denied", text, remedy: remedy)])
+            }
             guard case .success(let response) = result, response.errorCode.isNone else {
                 let text = "the source does not list its SCRAM users to the link"
                 return done([MirrorFinding(.note, "users-unknown", text, remedy: "Check that the applications' users exist here")])
