@@ -205,4 +205,19 @@ import Testing
         let findings = try pair.perform(.promotion { $0.isDryRun = true }).findings
         #expect(findings.filter { $0.severity == .blocker }.map(\.code) == ["copy-not-started", "group-not-copied"])
     }
+
+    @Test func aCommandThatDoesLessThanAskedSaysSo() throws {
+        let pair = try withAuthorizer()
+        commit([.addRules([AccessRule(.deny, .all, on: .cluster, to: "User:*")])], on: pair.source)
+        var (settings, changes) = (LinkedPair.settings, LinkUpdate())
+        (settings.topics, settings.copiesAcls) = (["orders", "typo"], true)
+        let created = try pair.perform(.create(link: "old", settings: settings, isDryRun: false))
+        #expect(created.code == .policyViolation)
+        #expect(created.findings.map(\.code) == ["acls-not-copied", "cluster-denied", "no-topics"])
+        (changes.topics, changes.copiesAcls) = (["orders", "t"], false)
+        let updated = try pair.perform(.update(link: "old", changes: changes))
+        #expect(updated.code == .policyViolation && updated.findings.first?.code == "topic-exists")
+        #expect(try pair.perform(.recopy(link: "old", topics: ["typo"], isDryRun: false)).code == .unknownTopicOrPartition)
+        #expect(try pair.succeed(.moveGroups(link: "old", groups: ["typo"])).findings.first?.code == "group-unknown")
+    }
 }

@@ -17,7 +17,7 @@ package struct LinkFilter: Sendable {
     package init(groupsOf link: MirrorLink) { self.init(orNothing: link.settings.groups, excluding: link.settings.excludedGroups) }
 
     /// For expressions that are validated elsewhere.
-    init(orNothing included: [String], excluding excluded: [String] = []) {
+    package init(orNothing included: [String], excluding excluded: [String] = []) {
         do { try self.init(included, excluding: excluded) } catch { self.init() }
     }
 

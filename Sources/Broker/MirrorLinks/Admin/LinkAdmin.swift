@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import HashTreeCollections
 import KafkaProtocol
 import PeerCalls
 
@@ -53,7 +54,7 @@ struct LinkAdmin {
             try LinkRemedies(admin: self, target: target(name)).revert(cancels: cancels, isDryRun: isDryRun)
         case .moveGroups(let name, let groups): try LinkRemedies(admin: self, target: target(name)).move(groups)
         case .recopy(let name, let topics, let isDryRun):
-            try LinkRemedies(admin: self, target: target(name)).recopy(Self.filter(topics), isDryRun: isDryRun)
+            try LinkRemedies(admin: self, target: target(name, topics, orDeleted: true)).recopy(isDryRun: isDryRun)
         case .fenceSource(let name, let topics, let isDryRun):
             try LinkRemedies(admin: self, target: target(name, topics)).fence(isDryRun: isDryRun)
         }
@@ -67,13 +68,15 @@ struct LinkAdmin {
         }
     }
 
-    private func target(_ name: String, _ patterns: [String] = []) throws(MirrorReply) -> LinkTarget {
+    /// - Parameter orDeleted: whether a pattern may instead match a mirror that was deleted here.
+    private func target(_ name: String, _ patterns: [String] = [], orDeleted: Bool = false) throws(MirrorReply) -> LinkTarget {
         guard let link = context.image.mirrors.link(name), let session = host.session(name) else {
             let names = context.image.mirrors.links.map(\.name)
             throw MirrorReply(
                 .resourceNotFound, "there is no link '\(name)'" + (names.isEmpty ? "" : "; the links are \(Phrase.list(names))"))
         }
-        let (all, filter) = (session.source.topics.map(\.name), try Self.filter(patterns))
+        let deleted: [String] = orDeleted ? context.image.mirrors.ledger(of: name).deletedTopics.keys.sorted() : []
+        let (all, filter) = (session.source.topics.map(\.name) + deleted, try Self.filter(patterns))
         for pattern in patterns where try Self.filter([pattern]).select(all).isEmpty {
             throw MirrorReply(.unknownTopicOrPartition, "'\(pattern)' matches no topic of the link \(name)")
         }

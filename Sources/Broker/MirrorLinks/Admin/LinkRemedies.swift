@@ -135,6 +135,16 @@ struct LinkRemedies {
         guard !groups.isEmpty, groups.allSatisfy({ (1...Int(Int16.max)).contains($0.utf8.count) }) else {
             throw MirrorReply(.invalidGroupId, "name at least one valid group")
         }
+        // While the source is down, the link may not know a group that exists.
+        target.source.surveyGroups(refreshes: false) { survey in
+            let unknown = Set(groups).subtracting(survey.groups.map(\.name)).sorted()
+            let text = "the link has not seen \(Phrase.list(unknown))"
+            let finding = MirrorFinding(.warning, "group-unknown", text, remedy: "Check the name with `martlet mirror status \(name)`")
+            place(groups, findings: unknown.isEmpty ? [] : [finding])
+        }
+    }
+
+    private func place(_ groups: [String], findings: [MirrorFinding]) {
         let name = name
         admin.decide { image throws(MirrorReply) in
             guard image.mirrors.ledger(of: name).groups.count + groups.count <= GroupFollower.placesMax else {
@@ -143,14 +153,13 @@ struct LinkRemedies {
             return [.mirror(.placeGroups(link: name, groups, .moved(upTo: image.mirrors.adoptions)))]
         } then: {
             target.source.log(.warning, "\(admin.principal) has moved \(Phrase.list(groups)) without a check of the source")
-            admin.respond(MirrorReply(.none, "\(Phrase.list(groups)) may start here, with the offsets that were copied last"))
+            admin.respond(MirrorReply(.none, "\(Phrase.list(groups)) may start here, with the offsets that were copied last", findings: findings))
         }
     }
 
-    func recopy(_ filter: LinkFilter, isDryRun: Bool) {
-        let (name, image) = (name, context.image)
+    func recopy(isDryRun: Bool) {
+        let (name, image, filter, topics) = (name, context.image, target.filter, target.topics)
         let deleted = filter.select(image.mirrors.ledger(of: name).deletedTopics.keys.filter { image.topics[$0] == nil }.sorted())
-        let topics = LinkTarget(session: target.session, link: target.link, filter: filter, isWhole: false).topics
         context.progress(of: topics) { progress in
             let stopped = topics.filter { $0.state.phase == .copying && progress.of($0).contains { $0?.stage == .stopped } }
             let names = stopped.map(\.name) + deleted

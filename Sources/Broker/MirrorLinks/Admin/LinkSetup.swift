@@ -82,10 +82,7 @@ struct LinkSetup {
                 topics.append(topic)
             }
         }
-        if matching.isEmpty {
-            let remedy = "An expression must match a whole name, as 'orders.*' does, and the link's user needs Describe on the topics"
-            findings.append(MirrorFinding(.warning, "no-topics", "no topic of the source matches yet", remedy: remedy))
-        }
+        let unmatched = Self.unmatched(link.settings.topics, among: matching.map(\.name))
         let size = "\(Phrase.count(topics.count, "topic")) with \(Phrase.count(topics.reduce(0) { $0 + $1.partitionCount }, "partition"))"
         admin.decide { image throws(MirrorReply) in
             try Self.admit(link, to: image, limits: limits)
@@ -93,22 +90,35 @@ struct LinkSetup {
             if known.settings == link.settings { return [] }
             throw MirrorReply(.duplicateResource, "the link \(link.name) exists: change it with `martlet mirror update \(link.name)`")
         } then: {
-            var reply = MirrorReply(.none, "\(isDryRun ? "would mirror" : "mirroring") \(size)", topics: topics.map(\.name))
-            func finish(_ findings: [MirrorFinding]) {
-                reply.findings = findings
-                let blocked = findings.count { $0.severity == .blocker }
-                if blocked > 0 {
-                    (reply.code, reply.message) = (.policyViolation, "\(reply.message), with \(Phrase.count(blocked, "problem"))")
-                }
-                admin.respond(reply)
+            let (message, names) = ("\(isDryRun ? "would mirror" : "mirroring") \(size)", topics.map(\.name))
+            guard !isDryRun, let session = admin.host.session(link.name) else {
+                return respond(message, topics: names, findings + unmatched)
             }
-            guard !isDryRun, let session = admin.host.session(link.name) else { return finish(findings) }
             session.source.log(.info, "\(admin.principal) has created the link to cluster \(link.sourceClusterID)")
-            session.topicJob.runSoon {
-                session.groupJob.runSoon()
-                finish(matching.isEmpty ? findings : session.topics.findings)
-            }
+            refresh(session) { respond(message, topics: names, $0 + unmatched) }
         }
+    }
+
+    private static func unmatched(_ patterns: [String], among topics: [String]) -> [MirrorFinding] {
+        let unused = patterns.filter { LinkFilter(orNothing: [$0]).select(topics).isEmpty }
+        let remedy = "An expression must match a whole name, as 'orders.*' does, and the link's user needs Describe on the topics"
+        let text = "no mirrored topic matches \(Phrase.list(unused)) yet"
+        return unused.isEmpty ? [] : [MirrorFinding(.warning, "no-topics", text, remedy: remedy)]
+    }
+
+    /// Copies topics, ACLs and quotas once. `done` gets what is not copied.
+    private func refresh(_ session: LinkSession, done: @escaping ([MirrorFinding]) -> Void) {
+        session.topicJob.runSoon {
+            if let outage = session.topics.outage { return done([LinkFindings(link: session.source.name).unreachable(outage.reason)]) }
+            session.groupJob.runSoon()
+            session.accessJob.runSoon { done(session.topics.findings + session.access.findings) }
+        }
+    }
+
+    private func respond(_ message: String, topics: [String], _ findings: [MirrorFinding]) {
+        let blocked = findings.count { $0.severity == .blocker }
+        let text = blocked == 0 ? message : "\(message), with \(Phrase.count(blocked, "problem"))"
+        admin.respond(MirrorReply(blocked == 0 ? .none : .policyViolation, text, topics: topics, findings: findings))
     }
 
     func update(_ link: MirrorLink, _ changes: LinkUpdate) throws(MirrorReply) {
@@ -134,7 +144,16 @@ struct LinkSetup {
                 let kept = Set(mirrored).subtracting(session?.source.link.map { LinkFilter(topicsOf: $0).select(mirrored) } ?? []).sorted()
                 let text = "these topics no longer match, but stay mirrors: \(Phrase.list(kept))"
                 let note = MirrorFinding(.note, "topics-kept", text, remedy: "Promote or delete them")
-                admin.respond(MirrorReply(.none, "updated the link \(link.name)", findings: kept.isEmpty ? [] : [note]))
+                let message = "updated the link \(link.name)"
+                let notes: [MirrorFinding] = kept.isEmpty ? [] : [note]
+                let changesTopics = changes.topics != nil || changes.excludedTopics != nil
+                guard let session, changesTopics || changes.copiesAcls == true || changes.copiesQuotas == true else {
+                    return respond(message, topics: [], notes)
+                }
+                refresh(session) { findings in
+                    let unmatched = Self.unmatched(changes.topics ?? [], among: session.source.topics.map(\.name))
+                    respond(message, topics: [], findings + unmatched + notes)
+                }
             }
         }
         guard changes.bootstrap != nil || changes.security != nil else { return commit() }
