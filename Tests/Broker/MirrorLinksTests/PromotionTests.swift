@@ -44,7 +44,7 @@ import Testing
         try pair.produce(2, on: source)
         try pair.run { mirror.problems == [.mirrorSourceWritten] }
         #expect(try pair.perform(.delete(link: "old", deletesTopics: false, isDryRun: false)).code == .policyViolation)
-        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        #expect(try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false)).findings.first?.code == "forgotten-producer")
         #expect(mirror.image.topicNamesInOrder == ["orders", "t"] && mirror.problems.isEmpty)
     }
 

@@ -165,9 +165,14 @@ struct LinkSetup {
     }
 
     func delete(_ target: LinkTarget, deletesTopics: Bool, isDryRun: Bool) {
+        let promoted = target.topics.filter { $0.state.phase == .promoted }
+        context.progress(of: promoted) { delete(target, $0, deletesTopics: deletesTopics, isDryRun: isDryRun) }
+    }
+
+    private func delete(_ target: LinkTarget, _ progress: LinkProgress, deletesTopics: Bool, isDryRun: Bool) {
         let (name, topics) = (target.link.name, target.topics)
         let mirrors = topics.filter(\.state.phase.followsSource)
-        var findings: [MirrorFinding] = []
+        var findings = LinkFindings(link: name, topics: topics, progress: progress).lateWrites
         func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ names: [String], _ remedy: String) {
             if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text): \(Phrase.list(names))", remedy: remedy)) }
         }
