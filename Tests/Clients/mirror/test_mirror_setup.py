@@ -26,3 +26,11 @@ def test_a_standby_reports_the_users_and_schemas_that_it_lacks(new_node: Callabl
     source.kill()
     report = link.run("promote", "--force", "--execute")
     assert "alice" in report and "schemas import" in report
+
+
+def test_commas_separate_expressions(new_node: Callable[..., Node]) -> None:
+    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+    for topic in ["a", "bb", "c", "d"]:
+        link.source.create(topic)
+    link.run("create", "--from", link.source.address, "--topics", "a, b{1,2},c", "--exclude-topics", "c,d", "--groups", "x,y[,]z")
+    assert list(link.states()) == ["a", "bb"] and link.status()["groupPatterns"] == ["x", "y[,]z"]

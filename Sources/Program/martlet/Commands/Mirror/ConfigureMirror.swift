@@ -103,7 +103,7 @@ struct MirrorLinkOptions: ParsableArguments {
 
     /// - Parameter local: the addresses of the cluster that copies.
     func changes(local: [BrokerAddress]) throws -> LinkUpdate {
-        func list(_ patterns: [String]) -> [String]? { patterns.isEmpty ? nil : patterns.filter { !$0.isEmpty } }
+        func list(_ patterns: [String]) -> [String]? { patterns.isEmpty ? nil : NamePatterns.split(patterns).filter { !$0.isEmpty } }
         var changes = LinkUpdate()
         (changes.topics, changes.excludedTopics) = (list(topics), list(excludeTopics))
         (changes.groups, changes.excludedGroups) = (list(groups), list(excludeGroups))
@@ -144,5 +144,30 @@ struct LinkAccess {
         }
         addresses = (given ?? inFile)?.addresses.map { SourceAddress(host: $0.host, port: $0.port) }
         (addressesInFile, security) = (inFile?.addresses ?? [], settings.security)
+    }
+}
+
+/// The regular expressions for topics or groups, which MirrorMaker's users separate by commas.
+enum NamePatterns {
+    /// A comma in brackets or after a backslash belongs to its expression.
+    static func split(_ arguments: [String]) -> [String] {
+        var patterns: [String] = []
+        for argument in arguments {
+            var (pattern, depth, isEscaped) = ("", 0, false)
+            for character in argument {
+                if character == " ", pattern.isEmpty { continue }
+                if character == ",", depth == 0, !isEscaped {
+                    patterns.append(pattern)
+                    pattern = ""
+                    continue
+                }
+                if !isEscaped, "([{".contains(character) { depth += 1 }
+                if !isEscaped, ")]}".contains(character) { depth -= 1 }
+                isEscaped = !isEscaped && character == "\\"
+                pattern.append(character)
+            }
+            patterns.append(pattern)
+        }
+        return patterns
     }
 }

@@ -33,7 +33,7 @@ struct PromoteMirror: AsyncParsableCommand {
     func run() async throws {
         var options = PromotionOptions()
         (options.isDryRun, options.isForced, options.ignoresClients) = (!execute, force, ignoreClients)
-        try await output.run(.promote(link: link, topics: topics, options: options), on: cluster, isDryRun: !execute)
+        try await output.run(.promote(link: link, topics: NamePatterns.split(topics), options: options), on: cluster, isDryRun: !execute)
     }
 }
 
@@ -82,7 +82,7 @@ struct ReverseMirror: AsyncParsableCommand {
         guard addressConfig == nil || access.addresses != nil else { throw ValidationError("--address-config needs --address") }
         let security = access.addresses == nil ? SourceSecurity() : access.security
         try await output.run(
-            .reverse(link: link, topics: topics, bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster,
+            .reverse(link: link, topics: NamePatterns.split(topics), bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster,
             isDryRun: !execute)
     }
 }
@@ -120,7 +120,7 @@ struct RecopyMirror: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.recopy(link: link, topics: topics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(.recopy(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
     }
 }
 
@@ -139,7 +139,7 @@ struct FenceMirrorSource: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.fenceSource(link: link, topics: topics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(.fenceSource(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
     }
 }
 
