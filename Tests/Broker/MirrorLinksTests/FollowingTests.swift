@@ -220,4 +220,16 @@ import Testing
         #expect(try pair.perform(.recopy(link: "old", topics: ["typo"], isDryRun: false)).code == .unknownTopicOrPartition)
         #expect(try pair.succeed(.moveGroups(link: "old", groups: ["typo"])).findings.first?.code == "group-unknown")
     }
+
+    @Test func aLinkTakesNoTopicsNameDuringARestore() throws {
+        let pair = try LinkedPair()
+        try pair.link()
+        var image = pair.mirror.image
+        let topic = SourceTopic(name: "orders-2", id: KafkaUUID(high: 7, low: 7), partitionCount: 1, settings: [])
+        let plan = TopicPlan(link: "old", node: NodeID(1))
+        #expect(!plan.decide([topic], in: image).commands.isEmpty)
+        let restore = ConfigUpdate(name: "archive.restore", value: "\(PendingRestore(id: 1, archiveID: "a", isReadOnly: false))")
+        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [restore]))
+        #expect(plan.decide([topic], in: image).commands.isEmpty)
+    }
 }

@@ -147,4 +147,42 @@ import Testing
         try pair.succeed(.revert(link: "old", cancels: true, isDryRun: false))
         try pair.run { try pair.join(on: mirror).errorCode == .none }
     }
+
+    @Test func aShareFetchGetsNoRecordsWhileItsGroupRunsOnTheSource() throws {
+        var reset = AlterShareGroupOffsetsRequest.with { $0.groupId = "g" }
+        reset.topics = [.with { ($0.topic, $0.partitions) = ("orders", [.with { $0.startOffset = 4 }]) }]
+        #expect(try pair.ask(reset, version: 0, on: source).errorCode == .none)
+        var beat = ShareGroupHeartbeatRequest.with {
+            ($0.groupId, $0.memberId, $0.rackId, $0.subscribedTopicNames) = ("g", "m", nil, ["orders"])
+        }
+        #expect(try pair.ask(beat, version: 1, on: source).errorCode == .none)
+        try pair.run(for: .seconds(3))
+        let id = try #require(mirror.image.topics["orders"]).id
+        var fetch = ShareFetchRequest.with { ($0.groupId, $0.memberId, $0.maxRecords, $0.maxWaitMs) = ("g", "m", 10, 500) }
+        fetch.topics = [.with { ($0.topicId, $0.partitions) = (id, [ShareFetchRequest.Partition()]) }]
+        (fetch.minBytes, fetch.batchSize) = (1, 10)
+        func firstAcquired() throws -> Int64? {
+            try pair.ask(fetch, version: 1, on: mirror).topics.first?.partitions.first?.acquiredRecords.first?.firstOffset
+        }
+        let held = try firstAcquired()
+        #expect(held == nil)
+        beat.memberEpoch = -1
+        _ = try pair.ask(beat, version: 1, on: source)
+        let later = try (0..<4).compactMap { _ in try firstAcquired() }
+        #expect(later.first == 4)
+    }
+
+    @Test func aTransactionalCommitWaitsForTheGroupsMembersOnTheSource() throws {
+        let start = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = ("app", 60_000) }
+        try pair.run { try pair.ask(start, version: 1, on: mirror).errorCode == .none }
+        let producer = try pair.ask(start, version: 1, on: mirror)
+        var commit = TxnOffsetCommitRequest.with {
+            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = ("app", "g", producer.producerId, producer.producerEpoch)
+        }
+        commit.topics = [.with { ($0.name, $0.partitions) = ("orders", [.with { $0.committedOffset = 1 }]) }]
+        try pair.join(on: source)
+        #expect(try pair.ask(commit, version: 5, on: mirror).topics[0].partitions[0].errorCode == .coordinatorLoadInProgress)
+        try pair.leave(on: source)
+        #expect(try pair.ask(commit, version: 5, on: mirror).topics[0].partitions[0].errorCode == .none)
+    }
 }

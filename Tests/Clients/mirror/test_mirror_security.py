@@ -8,10 +8,13 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from harness import acls
-from harness.admin import Metrics
+from harness import acls, restore
+from harness import store as s3
+from harness.admin import Metrics, ask
+from harness.archive import QUICK, archiving_node
 from harness.certificates import Certificates
 from harness.console import Api
+from harness.faulty_store import FaultyStore
 from harness.logins import PLAIN, SCRAM_256, SCRAM_512, Login
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import NODES, Node
@@ -168,3 +171,28 @@ def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link:
     link.run("fence", "--execute")
     assert "deny" in acls.acls(source, "list", "--topic", link.name).lower()
     assert door.write(link.name, 1, producer=door.producer(acls.ALICE.librdkafka)) == [6]
+
+
+def test_the_archive_has_no_secret_and_restores_a_mirror_as_an_ordinary_topic(
+    source: Node, new_node: Callable[..., Node], store: FaultyStore, tmp_path: pathlib.Path
+) -> None:
+    node = archiving_node(new_node, store.endpoint, QUICK)
+    link = Link(Site(source), Site(node))
+    link.source.write(link.source.create(link.name), 5)
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "mirror", SECRET).java)), address=f"localhost:{source.login_port}")
+    link.wait_until_copied(link.name)
+    link.target.run("topics", "alter", link.name, "--config=remote.storage.enable=true")
+    restore.flush(node)
+    for page in ["/status", "/debug/raft", "/debug/connections"]:
+        status, text = ask(node, page)
+        assert status == 200 and SECRET not in text
+    node.kill()
+    client = s3.client(store.endpoint)
+    archived = b"".join(client.get_object(Bucket="records", Key=name)["Body"].read() for name in restore.objects(store.endpoint))
+    assert link.name.encode() in archived and SECRET.encode() not in archived
+
+    restored = archiving_node(new_node, store.endpoint, QUICK)
+    restore.restore(restored)
+    assert "no links" in restored.martlet("mirror", "status")
+    assert Site(restored).records(link.name) == link.source.records(link.name)
+    assert Site(restored).write(link.name, 1) == [5]
