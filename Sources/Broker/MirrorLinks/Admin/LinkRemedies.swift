@@ -153,7 +153,8 @@ struct LinkRemedies {
             return [.mirror(.placeGroups(link: name, groups, .moved(upTo: image.mirrors.adoptions)))]
         } then: {
             target.source.log(.warning, "\(admin.principal) has moved \(Phrase.list(groups)) without a check of the source")
-            admin.respond(MirrorReply(.none, "\(Phrase.list(groups)) may start here, with the offsets that were copied last", findings: findings))
+            admin.respond(
+                MirrorReply(.none, "\(Phrase.list(groups)) may start here, with the offsets that were copied last", findings: findings))
         }
     }
 

@@ -82,7 +82,9 @@ struct ReverseMirror: AsyncParsableCommand {
         guard addressConfig == nil || access.addresses != nil else { throw ValidationError("--address-config needs --address") }
         let security = access.addresses == nil ? SourceSecurity() : access.security
         try await output.run(
-            .reverse(link: link, topics: NamePatterns.split(topics), bootstrap: access.addresses ?? [], security: security, isDryRun: !execute), on: cluster,
+            .reverse(
+                link: link, topics: NamePatterns.split(topics), bootstrap: access.addresses ?? [], security: security, isDryRun: !execute),
+            on: cluster,
             isDryRun: !execute)
     }
 }
@@ -139,7 +141,8 @@ struct FenceMirrorSource: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.fenceSource(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(
+            .fenceSource(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
     }
 }
 
