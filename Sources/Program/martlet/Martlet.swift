@@ -23,7 +23,7 @@ struct Martlet: AsyncParsableCommand {
         version: "\(Release.version) (commit \(commit))",
         subcommands: [
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
-            UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self, MirrorCommand.self,
+            UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self, MirrorCommandGroup.self,
             Produce.self, Consume.self, SchemasCommand.self,
             BenchCommand.self, KubernetesLabel.self,
             Dump.self, Simulate.self, ProfileCommand.self, VersionCommand.self,

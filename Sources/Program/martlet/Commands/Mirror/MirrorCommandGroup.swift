@@ -4,7 +4,7 @@ import DisplayText
 import KafkaProtocol
 import PeerCalls
 
-struct MirrorCommand: AsyncParsableCommand {
+struct MirrorCommandGroup: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "mirror", abstract: "Copy another cluster's topics with the same offsets, to migrate or as a standby.",
         discussion: """
