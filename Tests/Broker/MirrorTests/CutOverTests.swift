@@ -94,6 +94,17 @@ import Testing
         #expect(try mirror.results(client).map(\.baseOffset) == [1] && source.end == 2)
     }
 
+    @Test func aProducerContinuesAlthoughTheSourceHasCompactedItsLastBatch() throws {
+        try source.append(batch(producer: 1))
+        try source.append(batch(producer: 2), at: 2)
+        try mirror.enter(.copying)
+        try mirror.promote()
+        #expect(try mirror.produce(batch(producer: 1)).baseOffset == 0)
+        #expect(try mirror.produce(batch(producer: 1, sequence: 2)).baseOffset == 3)
+        #expect(try mirror.produce(batch(producer: 1, sequence: 4)).errorCode != .none)
+        #expect(try mirror.produce(batch(producer: 2, sequence: 2)).errorCode != .none)
+    }
+
     @Test func aForgottenProducerIsReported() throws {
         try mirror.enter(.copying)
         try mirror.promote()

@@ -33,6 +33,7 @@ import Testing
         var image = PartitionImage()
         #expect(image.encoded(at: .mirrors) == image.encoded(at: .shareGroups))
         image.mirror.replace(progress)
+        image.mirror.noteGap(before: 5)
         image.requireFeatureLevel(.mirrors)
         image.endTransaction(of: try RecordBatchHeader(parsing: marker(of: 1, commits: true)), serial: 0, commits: true)
         #expect(PartitionImage(decoding: image.encoded(at: .first)) == image)

@@ -108,7 +108,9 @@ struct PartitionAppender {
     /// Appends committed batches to the log, updates the producers and transactions, and responds to the waiting requests.
     /// - Returns: false if the disk is full. Nothing has changed then.
     func apply(_ batches: CommittedBatches) -> Bool {
+        let logEnd = partition.highWatermark
         guard batches.write(to: partition) else { return false }
+        if partition.image.mirror.isActive { MirrorCommand.noteGaps(in: batches, after: logEnd, in: partition) }
         for ((header, transaction), batch) in zip(batches.headers, batches.inLog) {
             if let transaction, header.isControl {
                 MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, in: partition)

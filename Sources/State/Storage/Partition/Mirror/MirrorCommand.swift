@@ -34,6 +34,18 @@ struct MirrorCommand: PartitionCommand {
         if progress.phase == .promoted { partition.waiters.wakeAll() }
     }
 
+    /// Call it after a mirror has appended these batches at `logEnd`.
+    static func noteGaps(in batches: CommittedBatches, after logEnd: Int64, in partition: PartitionState) {
+        var end = logEnd
+        for (header, _) in batches.headers {
+            // Compaction in tiered storage may replace a producer's batch with an empty one.
+            if header.baseOffset > end || header.recordCount == 0 && !header.isIdempotent {
+                partition[mirror: WriteKey()].noteGap(before: header.baseOffset)
+            }
+            end = header.nextOffset
+        }
+    }
+
     /// Drops the epochs without records, because the source's epochs may be lower.
     private func begin(_ log: PartitionLog) {
         guard log.endOffset > 0 else { return log.restart(at: progress.firstOffset) }
@@ -48,6 +60,8 @@ struct MirrorSection: Hashable, Sendable {
     private struct Content: Hashable {
         var progress: MirrorProgress
         var commits: [Int64: MirroredTransaction] = [:]
+        /// The end of the last gap in the copied offsets.
+        var gapEnd: Int64 = -1
     }
 
     /// At most one element. The array costs other partitions one word, and changes in place.
@@ -62,15 +76,21 @@ struct MirrorSection: Hashable, Sendable {
     var isActive: Bool { !content.isEmpty && (content[0].progress.isCopying || content[0].progress.phase == .cutOff) }
     var isYielding: Bool { !content.isEmpty && content[0].progress.phase == .yielding }
     var version: UInt64 { content.isEmpty ? 0 : content[0].progress.version }
-    /// The offset of a forced promotion; -1 without one.
-    var forcedAt: Int64 { !content.isEmpty && content[0].progress.isForced ? content[0].progress.promotionOffset : -1 }
+    /// The source may have had batches that never came here: at the last compaction gap, or at a forced promotion. -1 without either.
+    var lastGap: Int64 {
+        guard !content.isEmpty else { return -1 }
+        return max(content[0].gapEnd, content[0].progress.isForced ? content[0].progress.promotionOffset : -1)
+    }
     /// The last commit marker of each of the source's producers, by offset. They reveal the transactions that a forced promotion tears.
     var lastCommits: [MirroredTransaction] { content.first?.commits.values.sorted { $0.offset < $1.offset } ?? [] }
 
     mutating func replace(_ progress: MirrorProgress) {
         let keepsCommits = progress.isForced || isActive && progress.isCopying
-        content = [Content(progress: progress, commits: keepsCommits ? content.first?.commits ?? [:] : [:])]
+        let gapEnd: Int64 = content.first?.gapEnd ?? -1
+        content = [Content(progress: progress, commits: keepsCommits ? content.first?.commits ?? [:] : [:], gapEnd: gapEnd)]
     }
+
+    mutating func noteGap(before offset: Int64) { if isActive { content[0].gapEnd = offset } }
 
     mutating func noteCommit(_ marker: RecordBatchHeader) {
         guard isActive else { return }
@@ -84,10 +104,13 @@ struct MirrorSection: Hashable, Sendable {
         guard let progress else { return }
         progress.encode(into: &buffer)
         MirroredTransaction.encode(lastCommits, into: &buffer)
+        buffer.writeInteger(content[0].gapEnd)
     }
 
     init?(reading bytes: inout ByteBuffer) {
-        guard let progress = MirrorProgress(reading: &bytes), let commits = MirroredTransaction.read(&bytes) else { return nil }
-        content = [Content(progress: progress, commits: Dictionary(commits.map { ($0.producerID, $0) }) { $1 })]
+        guard let progress = MirrorProgress(reading: &bytes), let commits = MirroredTransaction.read(&bytes),
+            let gapEnd = bytes.readInteger(as: Int64.self)
+        else { return nil }
+        content = [Content(progress: progress, commits: Dictionary(commits.map { ($0.producerID, $0) }) { $1 }, gapEnd: gapEnd)]
     }
 }

@@ -82,8 +82,8 @@ package final class PartitionProducers {
         return .append
     }
 
-    /// Whether the producer has written nothing since a forced promotion. The source may have acknowledged batches that never came here.
-    private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.forcedAt }
+    /// Whether the producer has written nothing since a mirror's last gap. The source may have acknowledged batches that never came here.
+    private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.lastGap }
 
     /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
     private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
