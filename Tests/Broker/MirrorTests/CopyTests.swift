@@ -104,6 +104,17 @@ import Testing
         #expect(try mirror.report.endOffset == 100)
     }
 
+    @Test func aBacklogsOldestProducersAreEvicted() throws {
+        var limits = Limits()
+        limits.recordLog.producersMax = 16
+        let mirror = try MirrorFixture(limits: limits)
+        for producer: Int64 in 1...40 { try mirror.source.append(batch(producer: producer)) }
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(2))
+        let remembered = try mirror.partition.mirror?.producerStates ?? [:]
+        #expect(remembered.count <= 16 && remembered[40] != nil)
+    }
+
     @Test func idlePartitionsAreInNoRequest() throws {
         let mirror = try MirrorFixture(partitions: 20)
         try mirror.enter(.copying)

@@ -303,6 +303,7 @@ final class PartitionCopier {
     // MARK: - Appending
 
     private func proposePending() {
+        log.evictProducersIfFull()
         while let batch = pending.first {
             do throws(StorageError) {
                 try log.append(batch)

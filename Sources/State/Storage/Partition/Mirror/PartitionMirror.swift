@@ -121,6 +121,9 @@ package struct PartitionMirror {
         partition.proposeQuietly(RetentionCommand.advanceLogStart(min(offset, endOffset)))
     }
 
+    /// A backlog may have far more producers than a partition may remember.
+    package func evictProducersIfFull() { if isLeading { producers.evictIfFull(leadership) } }
+
     private func requireLeadership() throws(StorageError) {
         guard isLeading, partition.replica.term.leaderEpoch == leaderEpoch else { throw .notLeader(leader: nil) }
         guard partition.replica.featureLevel >= FeatureLevel.mirrors else { throw .overloaded }
