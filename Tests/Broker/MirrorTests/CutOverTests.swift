@@ -23,6 +23,18 @@ import Testing
         #expect(try mirror.batches().map(\.bytes) == source.log.map(\.bytes))
     }
 
+    @Test func theLatestOffsetIncludesAForwardedWriteThatIsNotCopiedYet() throws {
+        try mirror.enter(.copying)
+        source.held = [.fetch]
+        #expect(try mirror.produce(batch(3)).baseOffset == 0)
+        var request = ListOffsetsRequest()
+        request.replicaId = -1
+        request.topics = [.with { ($0.name, $0.partitions) = ("t", [.with { $0.timestamp = -1 }]) }]
+        let response = try mirror.node.ask(request, version: 6, on: mirror.node.connect(), as: ListOffsetsResponse.self)
+        #expect(response.topics[0].partitions[0].offset == 3)
+        #expect(try mirror.report.endOffset == 0)
+    }
+
     @Test func aNewProducersSecondBatchDoesNotOvertakeItsFailedFirst() throws {
         try mirror.enter(.copying)
         let (first, second) = (try batch(producer: 1), try batch(producer: 1, sequence: 1))

@@ -66,6 +66,8 @@ final class MirrorLeader: MirrorLeading {
 
     var sourceEnd: Int64? { partition.sourceEnd }
 
+    var forwardedEnd: Int64 { copier.isFollowing ? forwarder.forwardedEnd : 0 }
+
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 
     func forward(_ batch: AppendBatch, done: @escaping WriteForwarder.Completion) { forwarder.forward(batch, done: done) }

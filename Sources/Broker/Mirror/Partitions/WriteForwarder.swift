@@ -21,6 +21,8 @@ final class WriteForwarder {
     /// Until then, a batch whose outcome is unknown may well reach the source. That includes those of the previous leader.
     private(set) var settlesAt: Instant
     private(set) var forwardedRecords: Int64 = 0
+    /// The source's offset after the batches that it has accepted. 0 after ``abandon()``.
+    private(set) var forwardedEnd: Int64 = 0
     /// Why the source has rejected the last batch, if only an operator can help.
     private(set) var denial: (text: String, since: Instant)?
 
@@ -115,7 +117,7 @@ final class WriteForwarder {
 
     /// Gives up the batches in flight, because the source's acknowledgement would no longer mean that this cluster gets them.
     func abandon() {
-        isOpen = false
+        (isOpen, forwardedEnd) = (false, 0)
         guard !flights.isEmpty else { return }
         for flight in flights { fail(flight.number, .outcomeUnknown) }
         producer?.failWaiting(of: [partition.key])
@@ -139,7 +141,9 @@ final class WriteForwarder {
         if accepted.count >= Self.acceptedMax { accepted = [] }
         accepted.insert(batch.producerID)
         log.noteForwarded(batch)
-        partition.noteSourceEnd(response.baseOffset &+ Int64(batch.recordCount))
+        let end = response.baseOffset &+ Int64(batch.recordCount)
+        partition.noteSourceEnd(end)
+        forwardedEnd = max(forwardedEnd, end)
         (forwardedRecords, denial) = (forwardedRecords + Int64(batch.recordCount), nil)
         let outcome = AppendOutcome(
             baseOffset: response.baseOffset, logStart: response.logStartOffset, originalTimestamp: response.logAppendTimeMs)

@@ -61,7 +61,9 @@ struct OffsetLookup {
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
-            let end = partition.readableEnd(committedOnly: query.committedOnly)
+            var end = partition.readableEnd(committedOnly: query.committedOnly)
+            // Kafka Connect and Streams read up to this offset, and expect to find the records that they have written.
+            if let mirror = partition.leadership?.mirror, end == partition.highWatermark { end = max(end, mirror.forwardedEnd) }
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
         case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
