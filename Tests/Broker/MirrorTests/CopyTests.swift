@@ -173,6 +173,21 @@ import Testing
         #expect(try mirror.node.environment.disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
     }
 
+    @Test func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion() throws {
+        for _ in 0..<10 { try source.append(batch(10)) }
+        mirror.settings.bytesPerSecond = 100
+        try mirror.enter(.copying)
+        #expect(try mirror.report.sourceEndOffset == 100)
+        source.log.removeLast(5)
+        source.elect(epoch: 41)
+        mirror.settings.bytesPerSecond = 0
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(3))
+        #expect(try mirror.report.lag == 0)
+        try mirror.promote()
+        #expect(try mirror.report.promotionOffset == 50)
+    }
+
     @Test func theLogStartFollowsUntilUnreadRecordsExpire() throws {
         try source.append(batch(5))
         try mirror.enter(.copying)

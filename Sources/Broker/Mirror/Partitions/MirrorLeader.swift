@@ -202,7 +202,23 @@ final class MirrorLeader: MirrorLeading {
         if !log.isMirror, endQuery?.end != nil { endQuery = nil }
         writeBack?.recheck()
         advance()
+        checkSourceEnd()
         saveLag()
+    }
+
+    /// An unclean election may lose records that are not copied yet. Unlike a fetch, ListOffsets never falls after a clean one (KIP-207).
+    private func checkSourceEnd() {
+        guard log.isMirror, copier.isFollowing, partition.isSourceEndInDoubt else { return }
+        partition.query(.end) { [weak self] found in
+            guard let self else { return }
+            partition.noteSourceEnd(found.endOffset)
+            guard partition.isSourceEndInDoubt, let known = partition.sourceEnd else { return }
+            partition.report(.error, "the source has lost offsets \(found.endOffset) to \(known - 1) before they were copied")
+            // A drain must still wait for the writes that this leader has acknowledged.
+            partition.replaceSourceEnd(with: max(found.endOffset, forwarder.forwardedEnd))
+            copier.forgetSamples()
+            endQuery = nil
+        }
     }
 
     /// The next leader may never reach the source. It needs the lag to estimate a loss, and to know whether tombstones may be missing.

@@ -57,6 +57,8 @@ final class MirroredPartition {
     /// Only one change of the progress is in flight, so each builds on the committed one.
     private(set) var isLogging = false
     private(set) var pause: RetryPause
+    /// The source's leader epoch when it last reported ``sourceEnd``.
+    private var sourceEndEpoch: Int32 = -1
     private var isLookingUp = false
     private var lookUpAt = Instant.origin
     private var alarm: Instant?
@@ -144,7 +146,12 @@ final class MirroredPartition {
         }
     }
 
-    func noteSourceEnd(_ end: Int64) { if end >= 0 { sourceEnd = max(sourceEnd ?? 0, end) } }
+    func noteSourceEnd(_ end: Int64) { if end >= sourceEnd ?? 0 { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) } }
+
+    /// Whether ``sourceEnd`` is from an earlier leader of the source, and the current one has not reached it.
+    var isSourceEndInDoubt: Bool { sourceEnd != nil && (source?.epoch ?? -1) > sourceEndEpoch }
+
+    func replaceSourceEnd(with end: Int64) { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) }
 
     /// Starts again from the lookup, after a pause.
     func fail(_ text: String) {

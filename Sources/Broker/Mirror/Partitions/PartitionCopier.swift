@@ -57,6 +57,9 @@ final class PartitionCopier {
         return max(samples.completeAt, progress?.completeAt ?? 0)
     }
 
+    /// The log may never reach the ends that the source reported before it lost records.
+    func forgetSamples() { samples = LagSamples(completeAt: samples.completeAt) }
+
     private func sampleIdleTime() {
         if isConfirmedByFetcher, let fetcher, let end = sourceOffsets?.end, end <= cursor.offset {
             samples.note(sourceEnd: end, at: fetcher.confirmedAt)
