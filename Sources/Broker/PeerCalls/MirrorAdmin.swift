@@ -87,7 +87,7 @@ package struct PromotionOptions: Sendable {
     package var isDryRun = true
     /// Does not contact the source, and loses the records that were not copied.
     package var isForced = false
-    /// Promotes although groups or transactional producers remain on the source.
+    /// Promotes although groups or producers remain on the source.
     package var ignoresClients = false
 
     package init() {}

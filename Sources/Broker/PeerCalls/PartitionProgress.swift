@@ -35,6 +35,17 @@ package struct PartitionProgress: Equatable, Sendable {
     /// What a forced promotion has aborted, and each producer's last commit before it.
     package var aborted: [TransactionTrace] = []
     package var lastCommits: [TransactionTrace] = []
+    /// The last few producers that have written to the source directly.
+    package var directWrites: [DirectWrite] = []
+
+    package init() {}
+}
+
+/// A producer's last write to the source that the mirror has not forwarded.
+package struct DirectWrite: Equatable, Sendable {
+    /// -1 for a producer without idempotence.
+    package var producerID: Int64 = -1
+    package var ageMilliseconds: Int64 = 0
 
     package init() {}
 }

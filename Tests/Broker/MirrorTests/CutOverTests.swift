@@ -221,4 +221,23 @@ import Testing
                 "a transaction of producer 1 is aborted in t-0 from offset 9, but may be committed in t-1"
             ])
     }
+
+    @Test func onlyNewRecordsThatNoLeaderHasForwardedCountAsDirect() throws {
+        try source.append(batch(5, producer: 7))
+        try mirror.enter(.copying)
+        source.held = [.fetch]
+        #expect(try mirror.produce(batch(producer: 1)).baseOffset == 5)
+        try mirror.node.restart()
+        source.held = []
+        try mirror.run(for: .seconds(2))
+        #expect(try mirror.results(mirror.send(batch(2), batch(producer: 1, sequence: 1))).map(\.baseOffset) == [6, 8])
+        source.produceErrors = [.notEnoughReplicas]
+        #expect(try mirror.produce(batch()).errorCode == .notEnoughReplicas)
+        #expect(try mirror.report.endOffset == 9 && mirror.report.directProducers.isEmpty)
+
+        try source.append(batch())
+        try source.append(batch(producer: 8))
+        try mirror.run()
+        #expect(try mirror.report.directProducers.keys.sorted() == [-1, 8])
+    }
 }

@@ -280,6 +280,7 @@ final class MirrorLeader: MirrorLeading {
     }
 
     private func describeCopy(_ progress: MirrorProgress?, in report: inout MirroredPartitionReport) {
+        for (id, seenAt) in partition.directWrites.recent { report.directProducers[id] = partition.now - seenAt }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
         (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)

@@ -43,6 +43,7 @@ final class MirroredPartition {
     let log: PartitionMirror
     unowned let host: MirrorHost
     var order: MirrorOrder
+    var directWrites: DirectWrites
 
     private(set) weak var link: SourceLink?
     /// nil until a lookup has found it, and after each failure.
@@ -66,6 +67,7 @@ final class MirroredPartition {
     init(_ key: SourcePartition, log: PartitionMirror, order: MirrorOrder, host: MirrorHost) {
         (self.key, self.log, self.order, self.host) = (key, log, order, host)
         pause = RetryPause(host.pacing.backOff)
+        directWrites = DirectWrites(at: host.runtime.now, settleTime: host.pacing.settleTime)
     }
 
     var now: Instant { host.runtime.now }
@@ -113,6 +115,7 @@ final class MirroredPartition {
     }
 
     func forgetSource() {
+        directWrites = DirectWrites(at: now, settleTime: host.pacing.settleTime)
         (sourceEnd, isRecreated) = (nil, false)
         change(to: nil)
     }

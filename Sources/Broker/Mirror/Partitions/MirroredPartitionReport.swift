@@ -32,6 +32,8 @@ package struct MirroredPartitionReport: Equatable, Sendable {
     /// The producers that have written transactions, and have not expired.
     package var transactionalProducers = 0
     package var highestProducerID: Int64 = -1
+    /// The last few producers that have written to the source directly, and how long ago. Those without idempotence have id -1.
+    package var directProducers: [Int64: Duration] = [:]
     /// The first offset whose record the source does not have.
     package var divergedAt: Int64?
     /// Where the records from ``divergedAt`` on are saved, in words. Until it is set, a fresh copy would destroy them.

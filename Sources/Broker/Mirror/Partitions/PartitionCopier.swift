@@ -255,6 +255,7 @@ final class PartitionCopier {
         }
         sampleIdleTime()
         for batch in batches { guard enqueue(batch) else { return } }
+        partition.directWrites.noteSourceEnd(offsets.end, resumes: sourceOffsets == nil, at: partition.now)
         (sourceOffsets, isConfirmedByFetcher) = (offsets, true)
         samples.note(sourceEnd: offsets.end, at: sentAt)
         if pending.isEmpty { partition.succeed() }
@@ -321,6 +322,7 @@ final class PartitionCopier {
             (pendingBytes, blockedSince) = (pendingBytes - batch.header.sizeInBytes, nil)
             host.countBuffered(-batch.header.sizeInBytes)
             copiedBytes += Int64(batch.header.sizeInBytes)
+            partition.directWrites.noteCopied(batch.header, at: partition.now)
             partition.succeed()
         }
         if let start = sourceOffsets?.start { log.followLogStart(start) }

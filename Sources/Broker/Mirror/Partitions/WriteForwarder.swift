@@ -106,6 +106,7 @@ final class WriteForwarder {
         else { return reject(batch, unavailable(partition.trouble?.text ?? "its writes are paused"), done) }
         if !isKnown(batch.producerID), log.awaitsEarlierBatch(than: batch) { return reject(batch, .earlierBatchAwaited, done) }
         flightCount += 1
+        partition.directWrites.expect(batch.recordCount, of: batch.producerID, at: partition.now)
         flights.append(Flight(number: flightCount, batch: batch, done: done))
         (attempt, held, self.producer) = (partition.attempt, nil, producer)
         producer.add(batch.bytes, to: partition.key) { [weak self, unowned host = partition.host, number = flightCount] outcome in
@@ -129,10 +130,15 @@ final class WriteForwarder {
         guard let batch = flights.first(where: { $0.number == number })?.batch else { return }
         switch outcome {
         case .failure(let failure):
+            if !failure.wasSent { partition.directWrites.stopExpecting(batch.recordCount, of: batch.producerID) }
             if attempt == partition.attempt { partition.fail(failure.description) }
             fail(number, failure.wasSent ? .outcomeUnknown : unavailable(failure.description))
         case .success(let response) where response.errorCode.isNone: acknowledge(number, batch, response)
-        case .success(let response): passOn(response.errorCode, response.errorMessage, to: number)
+        case .success(let response):
+            if !response.errorCode.retriable || response.errorCode == .notEnoughReplicas {
+                partition.directWrites.stopExpecting(batch.recordCount, of: batch.producerID)
+            }
+            passOn(response.errorCode, response.errorMessage, to: number)
         }
     }
 

@@ -11,6 +11,7 @@ struct LinkAdmin {
     let principal: String
     let respond: (MirrorReply) -> Void
     private let deadline: Instant
+    private var wasPostponed = false
 
     init(host: LinkHost, principal: String, respond: @escaping (MirrorReply) -> Void) {
         (self.host, self.principal, self.respond) = (host, principal, respond)
@@ -44,7 +45,8 @@ struct LinkAdmin {
         case .update(let name, let changes): try LinkSetup(admin: self).update(target(name).link, changes)
         case .delete(let name, let deletesTopics, let isDryRun):
             try LinkSetup(admin: self).delete(target(name), deletesTopics: deletesTopics, isDryRun: isDryRun)
-        case .promote(let name, let topics, let options): try LinkPromotion(admin: self, target: target(name, topics)).promote(options)
+        case .promote(let name, let topics, let options):
+            try LinkPromotion(admin: self, target: target(name, topics)).promote(options) { postpone(operation, by: $0) }
         case .reverse(let name, let topics, let bootstrap, let security, let isDryRun):
             try LinkReversal(admin: self).reverse(target(name, topics), bootstrap: bootstrap, security: security, isDryRun: isDryRun)
         case .yield(let name, let cluster, let settings, let topics, let isDryRun):
@@ -58,6 +60,16 @@ struct LinkAdmin {
         case .fenceSource(let name, let topics, let isDryRun):
             try LinkRemedies(admin: self, target: target(name, topics)).fence(isDryRun: isDryRun)
         }
+    }
+
+    /// Starts the request again later, since the link may change meanwhile.
+    /// - Returns: false if it has waited before, or would miss its deadline.
+    private func postpone(_ operation: MirrorOperation, by delay: Duration) -> Bool {
+        guard !wasPostponed, context.now + delay < deadline else { return false }
+        var later = self
+        later.wasPostponed = true
+        context.after(delay) { [later] in later.perform(operation) }
+        return true
     }
 
     static func filter(_ patterns: [String]) throws(MirrorReply) -> LinkFilter {

@@ -5,6 +5,10 @@ import PeerCalls
 
 /// Words the state of a link for operators. Status, dry runs and health problems share these sentences.
 struct LinkFindings {
+    static let producerOnSource = "producer-on-source"
+    /// A producer that writes rarely is mentioned for this long.
+    private static let directWriteAgeMax = Duration.seconds(600)
+
     let link: String
     var topics: [LinkedTopic] = []
     var progress = LinkProgress()
@@ -154,6 +158,38 @@ struct LinkFindings {
             let remedy =
                 clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
             findings.append(MirrorFinding(clients, "group-on-source", text, remedy: remedy))
+        }
+        return findings
+    }
+
+    /// The producers whose records would stay on the source after a promotion.
+    /// - Parameter quiet: a producer that has not written for this long counts as stopped, and gets only a note.
+    func directProducers(_ severity: MirrorFinding.Severity, quiet: Duration) -> [MirrorFinding] {
+        var (running, silent) = ([String](), [String]())
+        for topic in following {
+            var ages: [Int64: Int64] = [:]
+            for case let report? in progress.of(topic) {
+                for write in report.directWrites { ages[write.producerID] = min(ages[write.producerID] ?? .max, write.ageMilliseconds) }
+            }
+            for (id, age) in ages.sorted(by: { $0.key < $1.key }) {
+                let producer = id < 0 ? "a producer without idempotence" : "producer \(id)"
+                let text = "\(producer) in \(topic.name) (\(age / 1000) s ago)"
+                if age < quiet.milliseconds {
+                    running.append(text)
+                } else if age < Self.directWriteAgeMax.milliseconds {
+                    silent.append(text)
+                }
+            }
+        }
+        var findings: [MirrorFinding] = []
+        if !running.isEmpty {
+            let text = "producers still write to the source, and their later records would stay there: \(Phrase.list(running))"
+            let rest = severity == .blocker ? ", or add --ignore-clients. They count as stopped after \(quiet.milliseconds) ms" : ""
+            findings.append(MirrorFinding(severity, Self.producerOnSource, text, remedy: "Point them at this cluster\(rest)"))
+        }
+        if !silent.isEmpty {
+            let text = "producers have recently written to the source: \(Phrase.list(silent))"
+            findings.append(MirrorFinding(.note, "producer-was-on-source", text, remedy: "Check that they have moved or stopped"))
         }
         return findings
     }

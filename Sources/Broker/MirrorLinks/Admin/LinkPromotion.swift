@@ -11,12 +11,16 @@ struct LinkPromotion {
     private var context: LinkContext { admin.context }
     private var name: String { target.link.name }
 
-    func promote(_ options: PromotionOptions) throws(MirrorReply) {
+    /// - Parameter postpone: has the request repeated after a delay. It returns false if the request cannot wait.
+    func promote(_ options: PromotionOptions, postpone: @escaping (Duration) -> Bool) throws(MirrorReply) {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         // A repeated request only waits for the first.
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return awaitEnd(of: target.topics, []) }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
+            // A producer that has just moved looks like one that remains.
+            let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
+            if !options.isDryRun, blockers == [LinkFindings.producerOnSource], postpone(context.limits.groupQuiet) { return }
             let names = topics.filter(\.state.phase.followsSource).map(\.name)
             let action = "promote \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: options.isDryRun) else { return }
@@ -44,6 +48,8 @@ struct LinkPromotion {
                     context.progress(of: topics) { progress in
                         let words = LinkFindings(link: name, topics: topics, progress: progress)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
+                        // After a reversal, the source forwards its producers' writes.
+                        if clients != .note { findings += words.directProducers(clients, quiet: context.limits.groupQuiet) }
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
                         findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {

@@ -107,6 +107,11 @@ extension PartitionProgress {
             TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         (aborted, lastCommits) = (report.aborted.map(trace), report.lastCommits.map(trace))
+        for (id, age) in report.directProducers.sorted(by: { $0.key < $1.key }) {
+            var write = DirectWrite()
+            (write.producerID, write.ageMilliseconds) = (id, age.milliseconds)
+            directWrites.append(write)
+        }
     }
 
     /// The part of the original report that shows torn transactions.

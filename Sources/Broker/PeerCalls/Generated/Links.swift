@@ -205,6 +205,7 @@ extension PartitionProgress: PeerValue {
         self.writtenBackOffset = try Int64?(from: &reader)
         self.aborted = try [TransactionTrace](from: &reader)
         self.lastCommits = try [TransactionTrace](from: &reader)
+        self.directWrites = try [DirectWrite](from: &reader)
     }
 
     package func write(to writer: inout EntryWriter) {
@@ -227,6 +228,20 @@ extension PartitionProgress: PeerValue {
         self.writtenBackOffset.write(to: &writer)
         self.aborted.write(to: &writer)
         self.lastCommits.write(to: &writer)
+        self.directWrites.write(to: &writer)
+    }
+}
+
+extension DirectWrite: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        self.init()
+        self.producerID = try Int64(from: &reader)
+        self.ageMilliseconds = try Int64(from: &reader)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.producerID.write(to: &writer)
+        self.ageMilliseconds.write(to: &writer)
     }
 }
 

@@ -14,7 +14,8 @@ struct PromoteMirror: AsyncParsableCommand {
         commandName: "promote", abstract: "Make mirrored topics independent of the source.",
         discussion: """
             The cluster holds writes, copies the source's last records, and then accepts writes itself. Clients keep running. The dry run \
-            lists what would go wrong, and exits with status 1 if that blocks the promotion.
+            lists what would go wrong, and exits with status 1 if that blocks the promotion. If a producer has just written to the \
+            source, --execute first waits for limits.links.group-quiet-ms (12 s) to see whether it has stopped.
 
             EXAMPLES
               martlet mirror promote old
@@ -25,7 +26,7 @@ struct PromoteMirror: AsyncParsableCommand {
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
-    @Flag(help: "Promote although groups remain on the source, where they get no new records.") var ignoreClients = false
+    @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster.") var ignoreClients = false
     @Flag(help: executeHelp) var execute = false
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
