@@ -212,6 +212,8 @@ package struct LinkGroupStatus: Codable, Equatable, Sendable {
     package var sourceMembers: [String] = []
     /// The link's topics that it reads.
     package var topics: [String] = []
+    /// Up to 20 topics that it reads on the source, and that are not mirrored.
+    package var unmirroredTopics: [String] = []
 
     package init() {}
 }

@@ -46,4 +46,17 @@ import Testing
         let codes: [String] = try pair.succeed(.reversal(to: "mirror")).findings.map(\.code)
         #expect(!codes.contains("producer-on-source"))
     }
+
+    @Test func aGroupThatAlsoReadsAnUnmirroredTopicIsNamed() throws {
+        func warnings() throws -> [String] {
+            let findings = try pair.perform(.promotion { $0.isDryRun = true }).findings
+            return findings.filter { $0.code == "group-partly-mirrored" }.map(\.text)
+        }
+        try pair.commit(0, on: pair.source, topic: "t")
+        #expect(try warnings().isEmpty)
+        try pair.commit(1, on: pair.source)
+        #expect(try warnings() == ["group g also reads topics that are not mirrored: t"])
+        let codes: [String] = try pair.status.findings.map(\.code)
+        #expect(codes.contains("group-partly-mirrored"))
+    }
 }

@@ -114,6 +114,16 @@ struct LinkFindings {
         }
     }
 
+    /// A consumer uses one cluster, so these groups lose some of their topics when they move.
+    func partlyMirrored(_ groups: [LinkGroupStatus]) -> [MirrorFinding] {
+        let names = Set(following.map(\.name))
+        let remedy = "If it still needs them, add them with `martlet mirror update \(link) --topics`"
+        return groups.filter { !$0.unmirroredTopics.isEmpty && !names.isDisjoint(with: $0.topics) }.map { group -> MirrorFinding in
+            let text = "group \(group.name) also reads topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
+            return MirrorFinding(.warning, "group-partly-mirrored", text, remedy: remedy)
+        }
+    }
+
     // MARK: - Promotion
 
     /// What would go wrong in a planned promotion of the topics.

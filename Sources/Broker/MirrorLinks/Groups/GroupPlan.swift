@@ -49,6 +49,15 @@ struct GroupFacts {
         return LinkedTopic(record.id, in: image)
     }
 
+    /// Offsets outlast a subscription, so they count only if that is unknown. A topic that an earlier link has promoted is not missing.
+    var unmirroredTopics: [String] {
+        let names: [String] = source.subscription.isEmpty ? source.offsets.keys.map(\.topic) : source.subscription
+        return Set(names).sorted().filter { name in
+            guard let record = image.topics[name] else { return true }
+            return image.mirrors[record.id] == nil
+        }
+    }
+
     /// Whether the source's offsets count for this topic.
     func isHeld(_ name: String) -> Bool {
         image.topics[name].flatMap { image.mirrors.link(holding: self.name, in: $0.id) }?.name == link.name
@@ -85,6 +94,7 @@ struct GroupPlan {
         let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic))
         (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
+        if !status.topics.isEmpty { status.unmirroredTopics = Array(facts.unmirroredTopics.prefix(20)) }
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }

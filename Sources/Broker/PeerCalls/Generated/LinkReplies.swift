@@ -122,6 +122,7 @@ extension LinkGroupStatus: PeerValue {
         self.detail = try String(from: &reader)
         self.sourceMembers = try [String](from: &reader)
         self.topics = try [String](from: &reader)
+        self.unmirroredTopics = try [String](from: &reader)
     }
 
     package func write(to writer: inout EntryWriter) {
@@ -131,6 +132,7 @@ extension LinkGroupStatus: PeerValue {
         self.detail.write(to: &writer)
         self.sourceMembers.write(to: &writer)
         self.topics.write(to: &writer)
+        self.unmirroredTopics.write(to: &writer)
     }
 }
 
