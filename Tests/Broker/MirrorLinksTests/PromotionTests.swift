@@ -158,4 +158,20 @@ import Testing
         let forced = try pair.succeed(.promotion { $0.isForced = true })
         #expect(forced.findings.map(\.code).contains("schemas-missing"))
     }
+
+    @Test func aPauseIsTimedFromItsStartAndARestartDoesNotRenewIt() throws {
+        var topic = try #require(LinkedTopic.all(of: "old", in: mirror.image).first)
+        topic.state = topic.state.entering(.draining)
+        let (start, limit) = (Instant.origin, Duration.seconds(4))
+        let later: Instant = start + Duration.seconds(2)
+        var (follower, restarted) = (PauseClock(), PauseClock())
+        follower.observe([], at: start, drainMax: limit)
+        for now in [start, later] { follower.observe([topic], at: now, drainMax: limit) }
+        restarted.observe([topic], at: later, drainMax: limit)
+        #expect(follower.age(of: topic, at: later) == .seconds(2))
+        #expect(restarted.age(of: topic, at: later) == .seconds(3))
+        topic.state = topic.state.entering(.draining)
+        restarted.observe([topic], at: later, drainMax: limit)
+        #expect(restarted.age(of: topic, at: later) == .zero)
+    }
 }

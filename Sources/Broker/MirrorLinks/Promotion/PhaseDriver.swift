@@ -10,8 +10,7 @@ import PeerCalls
 final class PhaseDriver {
     private let source: LinkSource
     private let aftercare: RecurringJob
-    /// When this node first saw each paused topic with its serial.
-    private var pauses: [KafkaUUID: (serial: UInt64, since: Instant)] = [:]
+    private var pauses = PauseClock()
     /// After a drain that failed, the held writes get this long to catch up.
     private var restUntil = Instant.origin
     /// Why a yielding topic has no answer yet.
@@ -33,15 +32,12 @@ final class PhaseDriver {
     }
 
     func round(done: @escaping (Duration) -> Void) {
-        let topics = context.isController ? source.topics : []
+        let topics = source.topics
         let paused = topics.filter { $0.state.phase == .draining || $0.state.phase == .yielding }
-        let known = exchange(&pauses, with: [:])
-        for topic in paused {
-            let (id, serial) = (topic.record.id, topic.state.serial)
-            pauses[id] = known[id]?.serial == serial ? known[id] : (serial, context.now)
-        }
+        pauses.observe(paused, at: context.now, drainMax: context.limits.drainMax)
+        guard context.isController else { return done(context.limits.topicInterval) }
         let isUrgent = paused.contains { pause(of: $0) < timeLimit(of: $0) * 4 }
-        let queued = isUrgent ? [] : topics.filter { $0.state.attemptsLeft > 0 && pauses[$0.record.id] == nil }
+        let queued = isUrgent ? [] : topics.filter { $0.state.attemptsLeft > 0 && !pauses.contains($0) }
         guard !paused.isEmpty || !queued.isEmpty else { return done(context.limits.topicInterval) }
         let again = { [limits = context.limits] in done(limits.pollInterval * (isUrgent ? 1 : 8)) }
         if !queued.isEmpty, context.now >= restUntil {
@@ -58,7 +54,7 @@ final class PhaseDriver {
         }
     }
 
-    private func pause(of topic: LinkedTopic) -> Duration { pauses[topic.record.id].map { context.now - $0.since } ?? .zero }
+    private func pause(of topic: LinkedTopic) -> Duration { pauses.age(of: topic, at: context.now) }
 
     /// A topic that is larger than a batch gets more time, because it is promoted as a whole.
     private func timeLimit(of topic: LinkedTopic) -> Duration {
@@ -96,7 +92,7 @@ final class PhaseDriver {
         guard !transitions.isEmpty else { return done() }
         context.change({ TopicTransition.changes(transitions, in: $0) }) { [self] _ in
             let mirrors = context.image.mirrors
-            for made in transitions where mirrors[made.topic.record.id] == made.next && pauses[made.topic.record.id] != nil {
+            for made in transitions where mirrors[made.topic.record.id] == made.next && pauses.contains(made.topic) {
                 let result = made.next.failure.isEmpty ? "is \(made.next.phase.title)" : "is unchanged, because \(made.next.failure)"
                 let time = pause(of: made.topic).milliseconds
                 source.log(made.next.failure.isEmpty ? .info : .warning, "topic \(made.topic.name) \(result); writes paused for \(time) ms")
