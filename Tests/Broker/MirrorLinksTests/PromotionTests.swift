@@ -174,4 +174,12 @@ import Testing
         restarted.observe([topic], at: later, drainMax: limit)
         #expect(restarted.age(of: topic, at: later) == .zero)
     }
+
+    @Test func aFreshCopyLeavesRoomForLaterElectionsOfTheDiscardedPartition() throws {
+        var (image, report) = (mirror.image, PartitionProgress())
+        let topic = try #require(LinkedTopic.all(of: "old", in: image).first)
+        (report.stage, report.leaderEpoch) = (.stopped, 50)
+        for change in PhaseRules.recopy(topic, [report], in: image) { image.replay(.mirror(change)) }
+        #expect(image.mirrors[topic.record.id]?.epochMin == 150)
+    }
 }

@@ -102,9 +102,11 @@ def test_promotion_is_by_topic_and_reports_a_forgotten_producer(link: Link) -> N
     early = target.producer({"transactional.id": "early"})
     early.init_transactions(DEADLINE)
     early.begin_transaction()
-    early.produce(first, b"rejected")
+    with pytest.raises(AssertionError, match="INVALID_TXN_STATE"):
+        target.write(first, 1, producer=early)
     with pytest.raises(KafkaException):
         early.commit_transaction(DEADLINE)
+    assert [len(site.records(first, isolation="read_uncommitted")) for site in (source, target)] == [3, 3]
 
     link.promote("--topics", first)
     assert link.states() == {first: "promoted", second: "copying"}
