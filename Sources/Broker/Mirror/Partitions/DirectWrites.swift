@@ -5,7 +5,7 @@ import KafkaRecords
 ///
 /// It counts records, because a batch can be copied before the source's response names its offset, and that response can be lost.
 /// Producers without idempotence share one count, so a batch of theirs that is lost, or copied as backlog, hides as many
-/// direct records.
+/// direct records until the copy has caught up.
 struct DirectWrites {
     private static let producersMax = 10_000
     private static let namedMax = 4
@@ -39,6 +39,9 @@ struct DirectWrites {
         guard let known = expected[producer] else { return }
         expected[producer] = known > Int64(count) ? known - Int64(count) : nil
     }
+
+    /// Everything that was forwarded has been copied, or is lost.
+    mutating func expectNothing() { if !expected.isEmpty { expected = [:] } }
 
     mutating func noteCopied(_ header: RecordBatchHeader, at now: Instant) {
         let producer = header.producerID

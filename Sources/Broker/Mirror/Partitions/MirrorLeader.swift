@@ -128,6 +128,9 @@ final class MirrorLeader: MirrorLeading {
             return enter(phase)
         }
         forwarder.isOpen = phase == .copying
+        if forwarder.isIdle, partition.now >= forwarder.settlesAt, let end = partition.sourceEnd, log.nextOffset >= end {
+            partition.directWrites.expectNothing()
+        }
         if let offset = progress.divergedAt, progress.savedFile == nil {
             divergent = divergent ?? DivergentRecords(partition, from: offset)
             divergent?.advance(progress)
