@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import subprocess
 from collections.abc import Iterator
 
 import pytest
@@ -11,7 +12,7 @@ from playwright.sync_api import expect
 from harness.console import address, chromium, photograph
 from harness.migration import PARTITIONS, Migration
 from harness.mirror import Link, martlet_site
-from harness.node import NODES
+from harness.node import NODES, binary
 from harness.ports import free_port
 from harness.proxy import Proxy
 from harness.waiting import DEADLINE, until
@@ -86,7 +87,7 @@ def test_a_forced_promotion_aborts_open_transactions_and_the_failback_saves_what
     link.run("reverse", "--address", west.address, "--execute")
     Link(west, east, link.name).wait_until_copied(topic)
     saved = [path for node in east.nodes for path in node.directory.glob("data/diverged/*/*")]
-    assert any(b"never copied" in path.read_bytes() for path in saved), saved
+    assert any(b"never copied" in subprocess.check_output([binary(), "dump", "segment", path, "--records"]) for path in saved), saved
 
 
 def test_running_applications_follow_their_bootstrap_address_to_a_standby_that_lacks_records(link: Link) -> None:

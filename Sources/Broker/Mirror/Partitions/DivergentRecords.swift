@@ -23,7 +23,8 @@ final class DivergentRecords {
         firstOffset = max(divergedAt, partition.log.startOffset)
         offset = firstOffset
         // A topic's name may take a whole file name. The Raft group tells one copy of the topic from the next.
-        path = "\(Self.directory)/\(partition.key)/\(partition.log.group)-from-\(firstOffset).log"
+        // `martlet dump segment` would take a leading number for the lowest offset, and the first batch may begin before `firstOffset`.
+        path = "\(Self.directory)/\(partition.key)/from-\(firstOffset)-of-\(partition.log.group).log"
     }
 
     func advance(_ progress: MirrorProgress) {
