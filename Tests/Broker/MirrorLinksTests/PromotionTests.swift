@@ -147,6 +147,14 @@ import Testing
         try pair.commit(12, on: mirror)
         try pair.succeed(.revert(link: "old", cancels: false, isDryRun: false))
         try pair.run { try source.end == 13 && pair.offset(on: source) == 12 }
+
+        func stalls() throws -> [String] { try pair.status.findings.filter { $0.code == "partition-stalled" }.map(\.text) }
+        try pair.produce(1, on: source)
+        try pair.run(for: .seconds(5))
+        #expect(try stalls().isEmpty)
+        try pair.produce(1, on: mirror)
+        #expect(try stalls().first?.hasPrefix("the source lacks orders-0 from offset 13") == true)
+        try pair.run { mirror.problems.contains(.mirrorStalled) }
     }
 
     @Test func aTopicWhoseValidationWouldRejectEveryWriteIsPromotedOnlyByForce() throws {

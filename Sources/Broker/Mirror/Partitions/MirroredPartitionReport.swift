@@ -8,6 +8,10 @@ package struct MirroredPartitionReport: Equatable, Sendable {
         case stopped
     }
 
+    /// How ``trouble`` begins once writing back has stopped, and the reason that follows if the source has its own producers again.
+    package static let writeBackStop = "writing back has stopped: "
+    package static let otherProducer = "another producer has written to the source"
+
     package var link: String
     package var topic: String
     package var partition: Int32

@@ -137,13 +137,16 @@ final class WriteBack {
         }
     }
 
-    private func endForOtherProducer() { end("another producer has written to the source") }
+    private func endForOtherProducer() {
+        // Going back normally ends like this, when the producers start on the source.
+        end(MirroredPartitionReport.otherProducer, isExpected: writtenEnd == partition.log.endOffset)
+    }
 
-    private func end(_ reason: String) {
-        let text = "writing back has stopped: \(reason). Copy the rest with scripts/copy-records, which shifts the offsets"
+    private func end(_ reason: String, isExpected: Bool = false) {
+        let text = "\(MirroredPartitionReport.writeBackStop)\(reason). Copy the rest with scripts/copy-records, which shifts the offsets"
         stop = text
         dropBatches()
-        partition.report(.error, text)
+        partition.report(isExpected ? .info : .error, isExpected ? "all records are written back, and \(reason)" : text)
         partition.wake()
     }
 }

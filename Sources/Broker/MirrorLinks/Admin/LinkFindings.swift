@@ -33,11 +33,17 @@ struct LinkFindings {
     var troubles: [MirrorFinding] {
         // A source that is switched off after the promotion harms nothing.
         let troubled = progress.named(topics.filter { !$0.state.phase.acceptsWrites || $0.state.phase == .writingBack })
-        return Dictionary(grouping: troubled.filter { $0.report.trouble != nil }) { $0.report.trouble ?? "" }.map { reason, partitions in
+        let causes = troubled.filter { $0.report.trouble != nil && !$0.report.hasGoneBack }
+        return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
             let names = Phrase.list(partitions.map(\.name))
             if partitions[0].report.stage == .stopped {
                 let remedy = "Copy it afresh with `martlet mirror recopy \(link)`, or keep it with `martlet mirror promote \(link) --force`"
                 return MirrorFinding(.blocker, "partition-stopped", "the copy of \(names) has stopped: \(reason)", remedy: remedy)
+            }
+            if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
+                let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
+                let remedy = "Stop the producers here, and start that copy at these offsets"
+                return MirrorFinding(.warning, "partition-stalled", "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
             }
             let remedy = "Check the source, and the ACLs of the link's user there"
             return MirrorFinding(.warning, "partition-stalled", "no progress in \(names): \(reason)", remedy: remedy)

@@ -72,7 +72,7 @@ extension LinkPartitionStatus {
         if !phase.followsSource, phase != .writingBack { (lagRecords, lagMilliseconds) = (0, 0) }
         guard let report else { return }
         (endOffset, sourceEndOffset, promotionOffset) = (report.end, report.sourceEnd, report.promotionOffset ?? -1)
-        problem = report.trouble ?? ""
+        problem = report.hasGoneBack ? "" : report.trouble ?? ""
         if phase.followsSource, report.sourceEnd >= 0, report.stage != .starting {
             (lagRecords, lagMilliseconds) = (report.lag, report.lagMilliseconds)
         } else if phase == .writingBack, let written = report.writtenBackOffset {
@@ -113,6 +113,12 @@ extension PartitionProgress {
             (write.producerID, write.ageMilliseconds) = (id, age.milliseconds)
             directWrites.append(write)
         }
+    }
+
+    /// Whether the source had all records when producers started on it again.
+    var hasGoneBack: Bool {
+        guard let trouble, writtenBackOffset == end else { return false }
+        return trouble.hasPrefix(MirroredPartitionReport.writeBackStop + MirroredPartitionReport.otherProducer)
     }
 
     /// The part of the original report that shows torn transactions.
