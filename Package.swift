@@ -208,8 +208,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", bytes,
-            ]),
+                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", bytes,
+            ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",
             [

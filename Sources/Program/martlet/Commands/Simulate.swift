@@ -15,6 +15,7 @@ struct Simulate: ParsableCommand {
               martlet simulate --seeds 1..100
               martlet simulate --seeds 42 --trace
               martlet simulate --seeds 1..5000 --keep-going
+              martlet simulate --mirror --seeds 1..100
             """)
 
     @Option(help: "Seeds: A..B, or one.")
@@ -34,6 +35,9 @@ struct Simulate: ParsableCommand {
 
     @Flag(help: "Send the clients through a single-address listener, to random nodes. Default: in one seed in thirteen.")
     var singleAddress = false
+
+    @Flag(help: "Simulate two clusters with a mirror: cut-overs, going back, reversals, failovers and failing sources.")
+    var mirror = false
 
     @Flag(help: "Print everything that happens.")
     var trace = false
@@ -56,6 +60,11 @@ struct Simulate: ParsableCommand {
 
     private static let notCaught = ExitCode(4)
 
+    func validate() throws {
+        guard mirror, mutant != nil || mutants || singleAddress else { return }
+        throw ValidationError("--mirror cannot be combined with --mutant, --mutants or --single-address")
+    }
+
     func run() throws {
         if mutants { return try hunt() }
         if keepGoing, !inProcess { return try runPastFailures() }
@@ -67,12 +76,11 @@ struct Simulate: ParsableCommand {
         var seed = range.lowerBound
         var events = 0
         var acknowledged = 0
-        var coverage: [Coverage: Int] = [:]
+        var coverage: [String: Int] = [:]
         while time.map({ ContinuousClock.now - start < $0 }) ?? (seed <= range.upperBound) {
-            let simulation = simulation(seed, fault)
             SimulationProcess.announce("--seeds \(seed)\(options)")
             do throws(Simulation.Failed) {
-                let report = try simulation.run()
+                let report = try mirror ? simulateMirror(seed) : simulate(seed, fault)
                 events += report.events
                 acknowledged += report.acknowledged
                 coverage.merge(report.coverage, uniquingKeysWith: +)
@@ -90,7 +98,8 @@ struct Simulate: ParsableCommand {
             seed += 1
         }
         guard !afterFailure else { return }
-        print(Coverage.allCases.map { "\($0) \(coverage[$0] ?? 0)" }.joined(separator: ", "))
+        let marks = mirror ? MirrorCoverage.allCases.map { "\($0)" } : Coverage.allCases.map { "\($0)" }
+        print(marks.map { "\($0) \(coverage[$0] ?? 0)" }.joined(separator: ", "))
         let totals =
             "\(seed - range.lowerBound) seeds, \(events) events, \(acknowledged) batches acknowledged, \(ContinuousClock.now - start)"
         guard let fault, !hunting else { return print("\(totals): all is well") }
@@ -131,17 +140,29 @@ struct Simulate: ParsableCommand {
         throw first.code
     }
 
-    private func simulation(_ seed: UInt64, _ fault: Mutant?) -> Simulation {
+    private typealias SeedResult = (traceHash: UInt64, events: Int, acknowledged: Int, coverage: [(String, Int)])
+
+    private func simulate(_ seed: UInt64, _ fault: Mutant?) throws(Simulation.Failed) -> SeedResult {
         var simulation = Simulation(seed: seed)
         simulation.mutant = fault
         simulation.nodes = nodes
         simulation.hasSingleAddress = singleAddress
         if trace { simulation.printer = { print($0) } }
-        return simulation
+        let report = try simulation.run()
+        return (report.traceHash, report.events, report.acknowledged, report.coverage.map { ("\($0)", $1) })
+    }
+
+    private func simulateMirror(_ seed: UInt64) throws(Simulation.Failed) -> SeedResult {
+        var simulation = MirrorSimulation(seed: seed)
+        simulation.nodes = nodes
+        if trace { simulation.printer = { print($0) } }
+        let report = try simulation.run()
+        return (report.traceHash, report.events, report.acknowledged, report.coverage.map { ("\($0)", $1) })
     }
 
     private var options: String {
-        (nodes.map { " --nodes \($0)" } ?? "") + (mutant.map { " --mutant \($0)" } ?? "") + (singleAddress ? " --single-address" : "")
+        let flags = (singleAddress ? " --single-address" : "") + (mirror ? " --mirror" : "")
+        return (nodes.map { " --nodes \($0)" } ?? "") + (mutant.map { " --mutant \($0)" } ?? "") + flags
     }
 
     private func report(_ failed: Simulation.Failed, _ seed: UInt64) {

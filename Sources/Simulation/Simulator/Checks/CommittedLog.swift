@@ -23,7 +23,9 @@ final class CommittedLog {
     /// Coordinator shards only.
     private var groups = GroupsImage()
     private var transactions = TransactionsImage()
-    private var partition: Partition?
+    private(set) var partition: Partition?
+    /// Called when the shadow has replayed a new entry.
+    var onCommit: (() -> Void)?
     /// The rules that the committed records of a coordinator shard have broken.
     private(set) var audit = InvariantAudit()
 
@@ -42,8 +44,11 @@ final class CommittedLog {
         leaders[term] = node
     }
 
+    /// The leader of the newest term that has had one.
+    var lastLeader: NodeID? { leaders.max { $0.key < $1.key }?.value }
+
     /// Whether another node leads the newest term. A deposed leader may not know this yet, and may return stale responses.
-    func isDeposed(_ node: NodeID) -> Bool { leaders.max { $0.key < $1.key }.map { $0.value != node } ?? false }
+    func isDeposed(_ node: NodeID) -> Bool { lastLeader.map { $0 != node } ?? false }
 
     /// State machine safety (Raft §5.4.3).
     func applied(_ entry: LogEntry, by node: Int) throws(SimulationFailure) {
@@ -61,6 +66,7 @@ final class CommittedLog {
         }
         entries.append((entry.position, hash))
         try extendShadow(entry)
+        onCommit?()
     }
 
     /// Checks the state of a replica that has applied exactly up to `index` against the shadow.

@@ -100,6 +100,9 @@ final class SimulatedNode {
     /// Makes the next incarnation run a newer release.
     func upgrade(to features: ClosedRange<FeatureLevel>) { configuration.features = features }
 
+    /// Changes the configuration of the next incarnation.
+    func configure(_ change: (inout NodeConfiguration) -> Void) { change(&configuration) }
+
     /// Starts a new incarnation from the current disk contents.
     func start(in world: SimulatedWorld) throws(StartError) {
         life += 1

@@ -15,6 +15,9 @@ final class EventQueue: Sendable {
     /// The simulated time in nanoseconds.
     var now: Int64 { state.withLock { $0.now } }
 
+    /// When the next event is due; `Int64.max` if there is none.
+    var nextTime: Int64 { state.withLock { $0.events.nextTime?.nanoseconds ?? .max } }
+
     /// Whether fault injection has stopped. Disks are then no longer slow.
     var isCalm: Bool {
         get { state.withLock { $0.isCalm } }

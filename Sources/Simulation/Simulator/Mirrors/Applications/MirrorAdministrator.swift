@@ -1,0 +1,140 @@
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+import NIOCore
+import PeerCalls
+
+/// The operator of one cluster. Each command runs the simulation, and is repeated until it has succeeded.
+struct MirrorAdministrator {
+    static let link = "old"
+
+    private let pair: ClusterPair
+    private let cluster: LinkedCluster
+
+    init(of cluster: LinkedCluster, _ pair: ClusterPair) { (self.pair, self.cluster) = (pair, cluster) }
+
+    // MARK: - Links
+
+    /// Runs a command once; nil if it got no reply.
+    /// - Parameter timeout: the command is killed after this time.
+    func attempt(_ operation: MirrorOperation, timeout: Duration = .seconds(20)) throws(SimulationFailure) -> MirrorReply? {
+        let request = DescribeClusterRequest.with { $0.mirrorRequest = operation.encodedValue() }
+        let node = Int32.random(in: 1...Int32(cluster.world.nodes.count), using: &pair.random)
+        guard let response = try send(request, to: node, timeout: timeout) else { return nil }
+        let reply: MirrorReply
+        do {
+            reply = try MirrorReply.decodeValue(response.mirrorResponse)
+        } catch {
+            throw SimulationFailure(.safety, "the \(cluster) sends no valid reply to \(Self.name(of: operation)): \(error)")
+        }
+        pair.note("\(Self.name(of: operation)) on the \(cluster): \(Self.text(of: reply))")
+        return reply
+    }
+
+    @discardableResult
+    func perform(_ operation: MirrorOperation) throws(SimulationFailure) -> MirrorReply {
+        if !pair.profile.sites.isEmpty, pair.random.chance(0.3) {
+            let reply = try attempt(operation, timeout: pair.random.duration(upTo: .milliseconds(100)))
+            if let reply, reply.code == .none { return reply }
+        }
+        var last = MirrorReply()
+        try pair.wait(every: .milliseconds(300)) { () throws(SimulationFailure) in
+            guard let reply = try attempt(operation) else { return "\(Self.name(of: operation)) gets no reply from the \(cluster)" }
+            last = reply
+            return reply.code == .none ? nil : "\(Self.name(of: operation)) fails on the \(cluster): \(Self.text(of: reply))"
+        }
+        return last
+    }
+
+    @discardableResult
+    func promote(_ topics: [String] = [], _ change: (inout PromotionOptions) -> Void = { _ in }) throws(SimulationFailure) -> MirrorReply {
+        var options = PromotionOptions()
+        options.isDryRun = false
+        change(&options)
+        return try perform(.promote(link: Self.link, topics: topics, options: options))
+    }
+
+    /// Makes the other cluster a mirror of this one.
+    func reverse() throws(SimulationFailure) {
+        try perform(.reverse(link: Self.link, topics: [], bootstrap: cluster.addresses, security: SourceSecurity(), isDryRun: false))
+    }
+
+    /// Polls the link's status until it meets a condition.
+    @discardableResult
+    func awaitStatus(_ what: String, _ condition: (LinkStatus) -> Bool) throws(SimulationFailure) -> LinkStatus {
+        var last = LinkStatus()
+        try pair.wait(every: .milliseconds(200)) { () throws(SimulationFailure) in
+            let status = try attempt(.status(link: "", withPartitions: true))?.links.first
+            last = status ?? last
+            return status.map(condition) == true ? nil : "the status on the \(cluster) does not show \(what): \(last)"
+        }
+        return last
+    }
+
+    private static func name(of operation: MirrorOperation) -> Substring { "\(operation)".prefix { $0 != "(" } }
+
+    private static func text(of reply: MirrorReply) -> String {
+        "\(reply.code) \(reply.message) \((reply.findings + reply.links.flatMap(\.findings)).map { "\($0.code): \($0.text)" })"
+    }
+
+    // MARK: - Topics
+
+    func createTopic(_ name: String, partitions: Int32 = 1, settings: KeyValuePairs<String, String> = [:]) throws(SimulationFailure) {
+        let topic = CreateTopicsRequest.CreatableTopic.with {
+            ($0.name, $0.numPartitions, $0.replicationFactor) = (name, partitions, Int16(min(3, cluster.world.nodes.count)))
+            $0.configs = settings.map { setting in .with { ($0.name, $0.value) = (setting.key, setting.value) } }
+        }
+        try repeatRequest(CreateTopicsRequest.with { $0.topics = [topic] }) { cluster.metadata.topics[name] != nil }
+    }
+
+    func deleteTopic(_ name: String) throws(SimulationFailure) {
+        let topic = DeleteTopicsRequest.DeleteTopicState.with { ($0.name, $0.topicId) = (nil, cluster.metadata.topics[name]?.id ?? .zero) }
+        try repeatRequest(DeleteTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }) { cluster.metadata.topics[name] == nil }
+    }
+
+    func grow(_ name: String, to count: Int32) throws(SimulationFailure) {
+        let topic = CreatePartitionsRequest.CreatePartitionsTopic.with { ($0.name, $0.count, $0.assignments) = (name, count, nil) }
+        let request = CreatePartitionsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        try repeatRequest(request) { cluster.partitions(of: name).count == count }
+    }
+
+    func set(_ key: String, to value: String, of name: String) throws(SimulationFailure) {
+        let resource = IncrementalAlterConfigsRequest.AlterConfigsResource.with {
+            ($0.resourceType, $0.resourceName) = (2, name)
+            $0.configs = [.with { ($0.name, $0.value) = (key, value) }]
+        }
+        let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
+        try repeatRequest(request) { cluster.metadata.topics[name]?.configs[key] == value }
+    }
+
+    func trim(_ partition: NamedPartition, before offset: Int64) throws(SimulationFailure) {
+        let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
+            $0.name = partition.topic
+            $0.partitions = [.with { ($0.partitionIndex, $0.offset) = (partition.index, offset) }]
+        }
+        let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        try repeatRequest(request, toLeaderOf: cluster.group(of: partition) ?? .metadata) { cluster.log(partition).start >= offset }
+    }
+
+    private func repeatRequest<Message: RequestMessage>(
+        _ request: Message, toLeaderOf group: RaftGroupID = .metadata, until isDone: () -> Bool
+    ) throws(SimulationFailure) {
+        try pair.wait(every: .milliseconds(100)) { () throws(SimulationFailure) in
+            let response = try send(request, to: cluster.world.committed(group).lastLeader?.rawValue ?? 1, timeout: .seconds(2))
+            return isDone() ? nil : "\(Message.apiKey) fails on the \(cluster): \(response.map { "\($0)" } ?? "no response")"
+        }
+    }
+
+    private func send<Message: RequestMessage>(
+        _ request: Message, to node: Int32, timeout: Duration
+    ) throws(SimulationFailure) -> Message.Response? {
+        let client = RoamingClient("operator", in: cluster, pair)
+        let channel = SourceChannel(
+            to: cluster.addresses[Int(node) - 1], options: client.kafka.options, connector: pair.network.applicationConnector,
+            runtime: pair.runtime)
+        defer { channel.close() }
+        return client.response(try client.result { channel.send(request, timeout: timeout, done: $0) })
+    }
+}

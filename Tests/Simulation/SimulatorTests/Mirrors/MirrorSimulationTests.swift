@@ -1,0 +1,30 @@
+import Testing
+
+@testable import Simulator
+
+@Suite struct MirrorSimulationTests {
+    private func run(_ seed: UInt64, nodes: Int? = nil) -> MirrorSimulation.Summary? {
+        var simulation = MirrorSimulation(seed: seed)
+        simulation.nodes = nodes
+        do throws(Simulation.Failed) {
+            return try simulation.run()
+        } catch {
+            Issue.record("\(error.failure)\nmartlet simulate --mirror --seeds \(seed)\(nodes.map { " --nodes \($0)" } ?? "") --trace")
+            return nil
+        }
+    }
+
+    @Test func everyScenarioSurvivesFaultsOnBothSidesAndOnTheLinkAtEveryStep() {
+        var missing = Set(MirrorCoverage.allCases)
+        for seed in 0..<40 as Range<UInt64> { missing.subtract((run(seed)?.coverage ?? [:]).keys) }
+        // Further cut-overs and failovers reach the situations that need luck.
+        for seed in 40..<400 as Range<UInt64> where !missing.isEmpty && [1, 5].contains(seed % 10) {
+            missing.subtract((run(seed)?.coverage ?? [:]).keys)
+        }
+        #expect(missing.isEmpty)
+    }
+
+    @Test func aSeedAlwaysGivesTheSameTrace() {
+        #expect(run(24)?.traceHash == run(24)?.traceHash)
+    }
+}
