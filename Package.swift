@@ -336,7 +336,7 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
                 "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", bytes,
+                "RecordFormats", "SchemaRegistry", "Mirror", bytes,
             ]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
