@@ -68,6 +68,11 @@ struct MirrorProfile {
         (links.stallMax, links.requestTimeout, links.operationWaitMax) = (.seconds(2), .milliseconds(1500), .seconds(5))
         links.holdMax = .milliseconds(300)
         configuration.limits.links = links
+        var pacing = configuration.mirrorPacing
+        (pacing.queryTimeout, pacing.transferTimeout, pacing.holdMax) = (.milliseconds(1500), .milliseconds(1500), .seconds(2))
+        (pacing.roundInterval, pacing.metadataInterval) = (.milliseconds(400), .seconds(2))
+        (pacing.staleEpochMax, pacing.firstCopyMin) = (.seconds(8), .seconds(1))
+        configuration.mirrorPacing = pacing
     }
 }
 
