@@ -91,7 +91,8 @@ struct MirrorAdministrator {
 
     func deleteTopic(_ name: String) throws(SimulationFailure) {
         let topic = DeleteTopicsRequest.DeleteTopicState.with { ($0.name, $0.topicId) = (nil, cluster.metadata.topics[name]?.id ?? .zero) }
-        try repeatRequest(DeleteTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }) { cluster.metadata.topics[name] == nil }
+        let request = DeleteTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        try repeatRequest(request) { cluster.metadata.topic(id: topic.topicId) == nil }
     }
 
     func grow(_ name: String, to count: Int32) throws(SimulationFailure) {

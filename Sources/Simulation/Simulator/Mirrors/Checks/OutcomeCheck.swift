@@ -116,6 +116,23 @@ struct OutcomeCheck {
         }
     }
 
+    /// Checks that a cluster has saved these records to a file before it discarded them.
+    func checkSaved(_ records: [Record], of partition: NamedPartition, in cluster: LinkedCluster) throws(SimulationFailure) {
+        let places = cluster.metadata.topics[partition.topic].flatMap { cluster.metadata.mirrors[$0.id] }?.savedRecords ?? []
+        var missing = Set(records)
+        for words in places.map({ $0.split(separator: " ") }) {
+            guard let path = words.first(where: { $0.hasSuffix(".log") }), let node = words.last.flatMap({ Int($0) }) else { continue }
+            do {
+                let bytes = try cluster.world.nodes[node - 1].disk.contents(of: String(path))
+                missing.subtract(try LoggedBatch.all(in: bytes).flatMap(\.records))
+            } catch {
+                throw SimulationFailure(.safety, "\(path) on node \(node) of the \(cluster) cannot be read: \(error)")
+            }
+        }
+        guard let offset = missing.map(\.offset).min() else { return }
+        throw SimulationFailure(.safety, "the \(cluster) has discarded offset \(offset) of \(partition) without saving it: \(places)")
+    }
+
     /// Waits until every node's health verdict has a problem of the mirror that mentions `subject`.
     func expectProblem(about subject: String, in cluster: LinkedCluster) throws(SimulationFailure) {
         try pair.wait(every: .milliseconds(200)) {

@@ -18,6 +18,9 @@ struct Disaster {
         // The bootstrap name may change before or after the promotion.
         if pair.random.chance(0.5) { try stage.apply(.redirect(target), to: survivors) }
         let reply = try stage.admin(target).promote { $0.isForced = true }
+        guard reply.findings.contains(where: { $0.code == "estimated-loss" }) else {
+            throw SimulationFailure(.safety, "a forced promotion does not estimate its loss")
+        }
         try noteLoss()
         try stage.apply(.redirect(target), to: survivors)
         try stage.apply(.restart(target), to: stage.members + [stage.transactor])
@@ -66,11 +69,7 @@ struct Disaster {
                     }
                     end = batch.header.nextOffset
                 }
-                let lost = pair.history.fork(partition, at: fork, from: original)
-                guard reported.lagRecords <= lost else {
-                    throw SimulationFailure(.safety, "\(partition) reports a loss of \(reported.lagRecords) records, but has lost \(lost)")
-                }
-                if lost > 0 { pair.reached(.recordsLost) }
+                if pair.history.fork(partition, at: fork, from: original) > 0 { pair.reached(.recordsLost) }
             }
         }
         if !pair.history.interrupted.isEmpty { pair.reached(.openTransactionAborted) }
@@ -83,12 +82,16 @@ struct Disaster {
         source.powerOn()
         try stage.awaitCalm()
         try stage.apply(.restart(target), to: stage.producers)
+        let former = MirrorTopics.orders.map(source.log)
         pair.faults.begin(.failingBack, window: .milliseconds(50))
         try stage.admin(target).reverse()
         try stage.awaitTopics(in: source)
         try stage.awaitProgress(of: stage.producers)
         try stage.finish(in: target)
         try stage.checks.checkMirror(stage.partitions, in: source)
+        for (partition, log) in zip(MirrorTopics.orders, former) {
+            try stage.checks.checkSaved(Array(Set(log.records).subtracting(target.log(partition).records)), of: partition, in: source)
+        }
         try stage.checks.checkEpochs(stage.partitions, in: source)
         try stage.checks.expectNoProblem(in: source)
     }

@@ -121,6 +121,9 @@ struct PlannedMove {
         }
         guard !hasDiverged else { return try stage.checks.expectProblem(about: "orders", in: target) }
         try stage.admin(target).perform(revert)
+        try stage.admin(target).awaitStatus("that records and groups have gone back") { status in
+            status.topics.allSatisfy { $0.lagRecords == 0 } && status.groups.count { $0.state == .idle && !$0.hasFailed } == 2
+        }
         try stage.roll(stage.members + stage.producers + [stage.transactor], to: source)
         try stage.awaitProgress(of: stage.members + stage.producers + [stage.transactor])
         try stage.apply(.stop, to: stage.applications)

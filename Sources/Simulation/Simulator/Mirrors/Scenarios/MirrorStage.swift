@@ -133,7 +133,7 @@ final class MirrorStage {
 
     func awaitCalm() throws(SimulationFailure) {
         try pair.wait(for: "all nodes to run") {
-            pair.now >= pair.faults.calmAt && pair.clusters.flatMap(\.world.nodes).allSatisfy { $0.alive?.isOpen ?? false }
+            pair.now >= pair.faults.calmAt && pair.clusters.flatMap(\.world.nodes).allSatisfy { $0.alive?.isOpen ?? $0.staysDown }
         }
     }
 

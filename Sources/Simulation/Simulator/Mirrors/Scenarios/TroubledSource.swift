@@ -34,13 +34,16 @@ struct TroubledSource {
     func truncate() throws(SimulationFailure) {
         try stopApplications()
         let disks = source.world.nodes.map { $0.disk.snapshot() }
+        let kept = source.log(victim).end
         try stage.write(3, to: victim, in: source)
         try stage.awaitCopy(in: target)
+        let lost = source.log(victim).records.filter { $0.offset >= kept }
         try expectStop(of: victim) { () throws(SimulationFailure) in
             source.rollBack(to: disks)
             // The source's log may grow past the mirror's end, so that only the epochs reveal the truncation.
             try stage.write(pair.random.pick(1, 10), to: victim, in: source)
         }
+        try stage.checks.checkSaved(lost, of: victim, in: target)
     }
 
     func recreate() throws(SimulationFailure) {
@@ -109,7 +112,11 @@ struct TroubledSource {
 
         if partition == MirrorTopics.table { try stage.admin(source).set("delete.retention.ms", to: "600000", of: partition.topic) }
         pair.faults.begin(.recopying)
-        try stage.admin(target).perform(.recopy(link: MirrorAdministrator.link, topics: [partition.topic], isDryRun: false))
+        if pair.profile.scenario == .sourceRecreated {
+            try stage.admin(target).deleteTopic(partition.topic)
+        } else {
+            try stage.admin(target).perform(.recopy(link: MirrorAdministrator.link, topics: [partition.topic], isDryRun: false))
+        }
         try stage.write(1, to: partition, in: source)
         try stage.awaitCalm()
         try stage.checks.checkMirror(stage.partitions, in: target)
