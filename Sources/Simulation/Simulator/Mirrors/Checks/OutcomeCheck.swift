@@ -123,8 +123,8 @@ struct OutcomeCheck {
         for words in places.map({ $0.split(separator: " ") }) {
             guard let path = words.first(where: { $0.hasSuffix(".log") }), let node = words.last.flatMap({ Int($0) }) else { continue }
             do {
-                let bytes = try cluster.world.nodes[node - 1].disk.contents(of: String(path))
-                missing.subtract(try LoggedBatch.all(in: bytes).flatMap(\.records))
+                let bytes = try cluster.world.nodes[node - 1].disk.contents(String(path), max: 1 << 20) ?? []
+                missing.subtract(try LoggedBatch.all(in: ByteBuffer(bytes: bytes)).flatMap(\.records))
             } catch {
                 throw SimulationFailure(.safety, "\(path) on node \(node) of the \(cluster) cannot be read: \(error)")
             }
