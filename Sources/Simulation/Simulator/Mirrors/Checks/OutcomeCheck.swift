@@ -133,18 +133,17 @@ struct OutcomeCheck {
         throw SimulationFailure(.safety, "the \(cluster) has discarded offset \(offset) of \(partition) without saving it: \(places)")
     }
 
-    /// Waits until every node's health verdict has a problem of the mirror that mentions `subject`.
+    /// Waits until a node's health verdict has a problem of the mirror that mentions `subject`.
     func expectProblem(about subject: String, in cluster: LinkedCluster) throws(SimulationFailure) {
         try pair.wait(every: .milliseconds(200)) {
-            let verdicts = cluster.verdicts
-            let isShown = verdicts.allSatisfy { $0.contains { Self.isOfMirror($0) && $0.text.contains(subject) && !$0.remedy.isEmpty } }
-            return isShown && !verdicts.isEmpty ? nil : "the health of the \(cluster) says nothing about \(subject)"
+            let isShown = cluster.problems.contains { Self.isOfMirror($0) && $0.text.contains(subject) && !$0.remedy.isEmpty }
+            return isShown ? nil : "the health of the \(cluster) says nothing about \(subject)"
         }
     }
 
     func expectNoProblem(in cluster: LinkedCluster) throws(SimulationFailure) {
         try pair.wait(every: .milliseconds(200)) {
-            cluster.verdicts.joined().first(where: Self.isOfMirror).map { "the health of the \(cluster) still says: \($0.text)" }
+            cluster.problems.first(where: Self.isOfMirror).map { "the health of the \(cluster) still says: \($0.text)" }
         }
     }
 

@@ -73,10 +73,8 @@ final class LinkedCluster: CustomStringConvertible {
 
     func replicas(of partition: NamedPartition) -> [Partition] { group(of: partition).map(world.replicas(of:)) ?? [] }
 
-    /// The problems in the health verdict of each running node.
-    var verdicts: [[HealthProblem]] { world.nodes.compactMap(\.alive).map { HealthVerdict($0.node.gateway.health.facts).problems } }
-
-    var problems: [HealthProblem] { verdicts.first ?? [] }
+    /// The problems in the health verdicts of all running nodes.
+    var problems: [HealthProblem] { world.nodes.compactMap(\.alive).flatMap { HealthVerdict($0.node.gateway.health.facts).problems } }
 
     private func metadataChanged() {
         let image = metadata
