@@ -229,6 +229,8 @@ final class MirrorLeader: MirrorLeading {
         guard let progress else { return .starting }
         // It is not known yet whether the source has the partition's own records.
         if progress.isDemoted, progress.firstOffset == log.endOffset, !copier.isFollowing { return .starting }
+        // Until it has caught up once, any compaction gap may hide a tombstone.
+        if progress.isDemoted, progress.phase == .copying, progress.completeAt == 0, log.tombstoneMilliseconds != nil { return .starting }
         guard progress.phase == .draining else { return .copying }
         guard let endQuery, endQuery.version == progress.version, let end = endQuery.end, copier.isFollowing else { return .draining }
         return log.endOffset >= end && log.openTransactions.isEmpty ? .drained : .draining

@@ -61,6 +61,7 @@ struct PromotionAftercare {
     }
 
     /// After a forced promotion of its mirror, a topic can have records that the mirror lacks. Its leaders save them first.
+    /// It is also copied afresh if the other cluster has since deleted or compacted records that it needs.
     private func discardOwnRecords(of topics: [LinkedTopic], done: @escaping () -> Void) {
         guard !topics.isEmpty else { return done() }
         context.progress(of: topics) { progress in
@@ -68,8 +69,17 @@ struct PromotionAftercare {
                 progress.of(topic).allSatisfy { $0?.stage == .running && $0?.serial ?? 0 >= topic.state.mirroredSince }
             }
             let transitions = verified.map { TopicTransition($0) { $0.isFailingBack = false } }
-            let diverged = topics.filter { progress.of($0).contains { $0?.savedFile != nil } }
-            context.change({ TopicTransition.changes(transitions, in: $0) }) { _ in source.recopy(diverged, progress) { _ in done() } }
+            let stopped = topics.filter { progress.of($0).contains { $0?.mayBeDiscarded == true } }
+            context.change({ TopicTransition.changes(transitions, in: $0) }) { _ in recopy(stopped, progress, done: done) }
+        }
+    }
+
+    /// A partition also stops if the other cluster has deleted its topic. It is then the last copy, and must stay.
+    private func recopy(_ topics: [LinkedTopic], _ progress: LinkProgress, done: @escaping () -> Void) {
+        guard !topics.isEmpty else { return done() }
+        source.handOver(topics.map(TopicHandover.init), .describe) { reply in
+            let originals = reply.handoversByID
+            source.recopy(topics.filter { originals[$0.state.sourceID]?.phase.acceptsWrites == true }, progress) { _ in done() }
         }
     }
 }

@@ -12,7 +12,7 @@ struct Disaster {
     init(_ stage: MirrorStage) { (self.stage, pair, source, target) = (stage, stage.pair, stage.source, stage.target) }
 
     func run() throws(SimulationFailure) {
-        if pair.random.chance(0.5) { try stage.roll([stage.producers[0]], to: target) }
+        if target.metadata.mirrors.links[0].settings.forwardsWrites { try stage.roll([stage.producers[0]], to: target) }
         try loseSource()
         let survivors = stage.producers + [stage.reader]
         // The bootstrap name may change before or after the promotion.

@@ -36,8 +36,9 @@ struct PlannedMove {
 
     func cutOver() throws(SimulationFailure) {
         try expectDryRunToObject()
-        try stage.moveClients(stage.producers, to: target)
+        try stage.moveClients(stage.producers, to: target, mayLeaveGroup: true)
         try promote()
+        try stage.roll(stage.members(outside: target), to: target)
         try stage.apply(.restart(target), to: [stage.transactor])
         try stage.awaitProgress(of: stage.applications)
         try stage.finish(in: target)
@@ -69,7 +70,7 @@ struct PlannedMove {
                 try stage.admin(target).promote(["table"])
                 guard target.phase(of: "orders") == .copying else { throw SimulationFailure(.safety, "the wrong topic was promoted") }
             }
-            try stage.admin(target).promote()
+            try stage.admin(target).promote { $0.ignoresClients = !stage.members(outside: target).isEmpty }
         }
         if let left = stage.partitions.first(where: { target.phase(of: $0.topic) != .promoted }) {
             throw SimulationFailure(.safety, "the promotion has succeeded without \(left.topic)")
@@ -136,7 +137,7 @@ struct PlannedMove {
         var home = source
         for _ in 0..<pair.random.pick(1, 2) {
             let (former, next) = (home, pair.other(than: home))
-            try stage.moveClients([stage.producers[1]], to: next)
+            try stage.moveClients([stage.producers[1]], to: next, mayLeaveGroup: true)
             try stage.apply(.stop, to: [stage.transactor])
             try stage.limitingPause { () throws(SimulationFailure) in try stage.admin(next).reverse() }
             try stage.awaitTopics(in: former)
@@ -144,6 +145,8 @@ struct PlannedMove {
             try stage.awaitProgress(of: stage.applications)
             home = next
         }
+        try stage.roll(stage.members(outside: home), to: home)
+        try stage.awaitProgress(of: stage.members)
         try stage.finish(in: home)
         try stage.checks.checkMirror(stage.partitions, in: pair.other(than: home))
         try stage.checks.checkEpochs(stage.partitions, in: pair.other(than: home))

@@ -49,6 +49,8 @@ final class MirrorStage {
     var target: LinkedCluster { pair.target }
     var applications: [Deployment] { producers + [transactor, reader] + members }
 
+    func members(outside cluster: LinkedCluster) -> [Deployment] { members.filter { $0.application.client.cluster !== cluster } }
+
     func admin(_ cluster: LinkedCluster) -> MirrorAdministrator { MirrorAdministrator(of: cluster, pair) }
 
     private func fillSource() throws(SimulationFailure) {
@@ -69,6 +71,7 @@ final class MirrorStage {
         var settings = LinkSettings()
         (settings.bootstrap, settings.topics, settings.excludedTopics) = (source.addresses, [".*"], ["private"])
         settings.bytesPerSecond = pair.random.pick(0, 0, 200_000)
+        settings.forwardsWrites = pair.profile.scenario != .failover || pair.random.chance(0.6)
         pair.faults.begin(.creating, window: .milliseconds(100))
         try admin(target).perform(.create(link: MirrorAdministrator.link, settings: settings, isDryRun: false))
         try awaitTopics(in: target)
@@ -108,7 +111,10 @@ final class MirrorStage {
     }
 
     /// Moves the groups, the reader and these producers to a mirror.
-    func moveClients(_ producers: [Deployment], to mirror: LinkedCluster) throws(SimulationFailure) {
+    /// - Parameter mayLeaveGroup: whether one group sometimes stays where it is.
+    func moveClients(_ producers: [Deployment], to mirror: LinkedCluster, mayLeaveGroup: Bool = false) throws(SimulationFailure) {
+        let staying = mayLeaveGroup && pair.random.chance(0.5) ? Self.groupNames.randomElement(using: &pair.random) : nil
+        let members = members(outside: mirror).filter { staying.map($0.application.client.name.hasPrefix) != true }
         try roll(producers + [reader], to: mirror, mayKeepRunning: true)
         pair.faults.begin(.forwarding)
         try awaitProgress(of: producers + [reader])

@@ -15,7 +15,8 @@ struct TroubledSource {
     init(_ stage: MirrorStage) { (self.stage, pair, source, target) = (stage, stage.pair, stage.source, stage.target) }
 
     func goDownAndSlow() throws(SimulationFailure) {
-        try stage.roll([stage.producers[0], stage.reader], to: target)
+        try moveReaderAheadOfMirror()
+        try stage.roll([stage.producers[0]], to: target)
         try stage.apply(.stop, to: stage.members)
         source.powerOff()
         try stage.checks.expectProblem(about: MirrorAdministrator.link, in: target)
@@ -29,6 +30,17 @@ struct TroubledSource {
         try stage.finish(in: source)
         try stage.checks.checkMirror(stage.partitions, in: target)
         try stage.checks.expectNoProblem(in: target)
+    }
+
+    /// The reader has read further than the mirror knows of. It must wait there, and keep its position.
+    private func moveReaderAheadOfMirror() throws(SimulationFailure) {
+        guard let reader = stage.reader.application as? CheckpointingReader else { return }
+        pair.network.cut()
+        let end = source.log(reader.partition).end
+        try pair.wait(for: "the reader to pass the mirror") { reader.position > end }
+        try stage.roll([stage.reader], to: target, mayKeepRunning: true)
+        try pair.run(for: .milliseconds(500))
+        pair.network.restore()
     }
 
     func truncate() throws(SimulationFailure) {
