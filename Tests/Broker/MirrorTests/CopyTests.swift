@@ -47,7 +47,7 @@ import Testing
         #expect(read.logStartOffset == 101 && read.lastStableOffset == source.end - 2)
         #expect(read.abortedTransactions?.map(\.firstOffset) == [1 << 33])
         #expect(try mirror.end(ofEpoch: 2).endOffset == 1 << 33)
-        #expect(try mirror.end(ofEpoch: 7).endOffset == source.end)
+        #expect(try mirror.end(ofEpoch: 7).endOffset == .max)
     }
 
     @Test func theLeaderEpochStaysAboveTheSources() throws {
@@ -74,7 +74,7 @@ import Testing
         #expect(try mirror.report.lag == 100)
         #expect(try mirror.fetch(from: 105).errorCode == .none)
         #expect(try mirror.end(ofEpoch: 40).endOffset >= 100)
-        #expect(try mirror.end(ofEpoch: 41).endOffset == 110)
+        #expect(try mirror.end(ofEpoch: 41).endOffset == .max)
     }
 
     @Test func theCopyKeepsToItsRate() throws {

@@ -113,12 +113,13 @@ struct OffsetLookup {
     /// Until a mirror has reached its source, the log has the epochs of its own leaders.
     private var hasValidEpochs: Bool { !partition.isMirror || partition.image.mirror.isActive }
 
-    /// The epoch may continue on the source. A consumer that has read further there must not take the mirror's lag for a truncation.
+    /// The epoch may continue on the source, past any end that the mirror has heard of. A consumer that has read further there must not
+    /// take the mirror's lag for a truncation. A forced promotion raises the epoch, so the consumer then asks again.
     private func endOfMirroredEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
-        let sourceEnd = partition.leadership?.mirror?.sourceEnd
-        guard hasValidEpochs, sourceEnd != nil || epoch == log.epochs.latest else { return .failure(.endUnknown) }
-        let end = max(partition.highWatermark, sourceEnd ?? partition.image.mirror.progress?.sourceEnd ?? 0)
-        return .success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epoch))
+        guard hasValidEpochs, epoch == log.epochs.latest || partition.leadership?.mirror?.sourceEnd != nil else {
+            return .failure(.endUnknown)
+        }
+        return .success(OffsetOutcome(offset: .max, timestamp: -1, leaderEpoch: epoch))
     }
 }
 
