@@ -44,7 +44,7 @@ import Testing
         try pair.produce(2, on: source)
         try pair.run { mirror.problems == [.mirrorSourceWritten] }
         #expect(try pair.perform(.delete(link: "old", deletesTopics: false, isDryRun: false)).code == .policyViolation)
-        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        #expect(try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false)).findings.first?.code == "forgotten-producer")
         #expect(mirror.image.topicNamesInOrder == ["orders", "t"] && mirror.problems.isEmpty)
     }
 
@@ -147,5 +147,15 @@ import Testing
         try pair.commit(12, on: mirror)
         try pair.succeed(.revert(link: "old", cancels: false, isDryRun: false))
         try pair.run { try source.end == 13 && pair.offset(on: source) == 12 }
+    }
+
+    @Test func aTopicWhoseValidationWouldRejectEveryWriteIsPromotedOnlyByForce() throws {
+        let configs = ["confluent.value.schema.validation": "true", "schema.validation.payload": "true"]
+        try pair.create("orders-2", on: source, configs: configs)
+        let refusal = try pair.perform(.promotion())
+        #expect(refusal.code == .policyViolation && refusal.findings.map(\.code).contains("schemas-missing"))
+        #expect(mirror.image.topics["orders-2"]?.configs == configs)
+        let forced = try pair.succeed(.promotion { $0.isForced = true })
+        #expect(forced.findings.map(\.code).contains("schemas-missing"))
     }
 }

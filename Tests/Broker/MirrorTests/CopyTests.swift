@@ -104,6 +104,17 @@ import Testing
         #expect(try mirror.report.endOffset == 100)
     }
 
+    @Test func aBacklogsOldestProducersAreEvicted() throws {
+        var limits = Limits()
+        limits.recordLog.producersMax = 16
+        let mirror = try MirrorFixture(limits: limits)
+        for producer: Int64 in 1...40 { try mirror.source.append(batch(producer: producer)) }
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(2))
+        let remembered = try mirror.partition.mirror?.producerStates ?? [:]
+        #expect(remembered.count <= 16 && remembered[40] != nil)
+    }
+
     @Test func idlePartitionsAreInNoRequest() throws {
         let mirror = try MirrorFixture(partitions: 20)
         try mirror.enter(.copying)
@@ -160,6 +171,21 @@ import Testing
         #expect(report.phase == .stopped && report.divergedAt == 4 && report.endOffset == 6)
         let path = try #require(report.savedFile?.split(separator: " ").first)
         #expect(try mirror.node.environment.disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
+    }
+
+    @Test func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion() throws {
+        for _ in 0..<10 { try source.append(batch(10)) }
+        mirror.settings.bytesPerSecond = 100
+        try mirror.enter(.copying)
+        #expect(try mirror.report.sourceEndOffset == 100)
+        source.log.removeLast(5)
+        source.elect(epoch: 41)
+        mirror.settings.bytesPerSecond = 0
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(3))
+        #expect(try mirror.report.lag == 0)
+        try mirror.promote()
+        #expect(try mirror.report.promotionOffset == 50)
     }
 
     @Test func theLogStartFollowsUntilUnreadRecordsExpire() throws {

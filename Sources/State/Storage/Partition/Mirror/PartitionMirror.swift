@@ -10,6 +10,8 @@ import Replication
 package protocol MirrorLeading: AnyObject {
     /// The end of the source's partition; nil until this leader has learned it.
     var sourceEnd: Int64? { get }
+    /// The end of the batches that this leader has forwarded, and that the copy is going to bring back.
+    var forwardedEnd: Int64 { get }
     /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
     func holds(_ batch: AppendBatch) -> Bool
     func forward(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
@@ -120,6 +122,9 @@ package struct PartitionMirror {
         guard isLeading, min(offset, endOffset) > startOffset, leadership.commands.areSettled else { return }
         partition.proposeQuietly(RetentionCommand.advanceLogStart(min(offset, endOffset)))
     }
+
+    /// A backlog may have far more producers than a partition may remember.
+    package func evictProducersIfFull() { if isLeading { producers.evictIfFull(leadership) } }
 
     private func requireLeadership() throws(StorageError) {
         guard isLeading, partition.replica.term.leaderEpoch == leaderEpoch else { throw .notLeader(leader: nil) }
