@@ -42,10 +42,27 @@ struct MirrorRequests {
         }
         let call = MirrorAdminCall(operation: operation, principal: "\(request.context.principal)")
         let timeout = operation.isReadOnly ? limits.requestTimeout * 2 : limits.operationWaitMax + limits.requestTimeout * 4
-        runtime.ask(for: timeout) {
+        forward(call, to: controller, until: runtime.now + timeout, respond: respond)
+    }
+
+    /// Gives up early if another node becomes the controller, so that the command repeats its request there.
+    private func forward(_ call: MirrorAdminCall, to controller: NodeID, until deadline: Instant, respond: @escaping (MirrorReply) -> Void)
+    {
+        let silence = MirrorReply(.requestTimedOut, "the controller has not responded; the operation may still take effect")
+        var timer: Timers.ID?
+        let cancel = runtime.ask {
             peerClient.send(call, to: controller, done: $0)
-        } done: { (reply: MirrorReply??) in
-            respond((reply ?? nil) ?? MirrorReply(.requestTimedOut, "the controller has not responded; the operation may still take effect"))
+        } done: { (reply: MirrorReply?) in
+            if let timer { runtime.cancelTimer(timer) }
+            respond(reply ?? silence)
         }
+        func watch() {
+            guard runtime.now < deadline, (liveCluster.leader(of: .metadata)?.node ?? controller) == controller else {
+                cancel()
+                return respond(silence)
+            }
+            timer = runtime.setTimer(at: min(deadline, runtime.now + limits.holdMax), watch)
+        }
+        watch()
     }
 }
