@@ -3,13 +3,11 @@ import Testing
 @testable import Simulator
 
 @Suite struct MirrorSimulationTests {
-    private func run(_ seed: UInt64, nodes: Int? = nil) -> MirrorSimulation.Summary? {
-        var simulation = MirrorSimulation(seed: seed)
-        simulation.nodes = nodes
+    private func run(_ seed: UInt64) -> MirrorSimulation.Summary? {
         do throws(Simulation.Failed) {
-            return try simulation.run()
+            return try MirrorSimulation(seed: seed).run()
         } catch {
-            Issue.record("\(error.failure)\nmartlet simulate --mirror --seeds \(seed)\(nodes.map { " --nodes \($0)" } ?? "") --trace")
+            Issue.record("\(error.failure)\nmartlet simulate --mirror --seeds \(seed) --trace")
             return nil
         }
     }

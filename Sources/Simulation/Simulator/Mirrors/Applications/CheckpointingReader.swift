@@ -7,7 +7,7 @@ import NIOCore
 /// A consumer that stores its own offset and leader epoch, and uses them in whichever cluster it runs. It validates them as in KIP-320.
 final class CheckpointingReader: MovingApplication {
     let client: RoamingClient
-    let partition: NamedPartition
+    let partition: PairedPartition
     let isClean = true
     private(set) var progress = 0
     private(set) var batches: [LoggedBatch] = []
@@ -16,7 +16,7 @@ final class CheckpointingReader: MovingApplication {
     private unowned let pair: ClusterPair
     private var validatedEpoch: Int32?
 
-    init(_ name: String, of partition: NamedPartition, _ pair: ClusterPair) {
+    init(_ name: String, of partition: PairedPartition, _ pair: ClusterPair) {
         (client, self.partition, self.pair) = (RoamingClient(name, in: pair.source, pair), partition, pair)
     }
 

@@ -110,7 +110,7 @@ struct MirrorAdministrator {
         try repeatRequest(request) { cluster.metadata.topics[name]?.configs[key] == value }
     }
 
-    func trim(_ partition: NamedPartition, before offset: Int64) throws(SimulationFailure) {
+    func trim(_ partition: PairedPartition, before offset: Int64) throws(SimulationFailure) {
         let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
             $0.name = partition.topic
             $0.partitions = [.with { ($0.partitionIndex, $0.offset) = (partition.index, offset) }]

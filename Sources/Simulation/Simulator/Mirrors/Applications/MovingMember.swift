@@ -140,7 +140,7 @@ final class MovingMember: MovingApplication {
 
     private func consume(_ done: @escaping () -> Void) {
         guard let index = assigned.randomElement(using: &pair.random) else { return done() }
-        if hasPositions { commit(NamedPartition(topic: topic, index: index), done) } else { fetchPositions(done) }
+        if hasPositions { commit(PairedPartition(topic: topic, index: index), done) } else { fetchPositions(done) }
     }
 
     private func fetchPositions(_ done: @escaping () -> Void) {
@@ -155,7 +155,7 @@ final class MovingMember: MovingApplication {
             else { return }
             hasPositions = true
             for position in found {
-                let partition = NamedPartition(topic: topic, index: position.partitionIndex)
+                let partition = PairedPartition(topic: topic, index: position.partitionIndex)
                 let (floor, end) = (before[partition], client.cluster.log(partition).end)
                 pair.check { () throws(SimulationFailure) in
                     try group.checkFetched(position.committedOffset, of: partition, floor: floor?.offset, end: end)
@@ -167,7 +167,7 @@ final class MovingMember: MovingApplication {
         }
     }
 
-    private func commit(_ partition: NamedPartition, _ done: @escaping () -> Void) {
+    private func commit(_ partition: PairedPartition, _ done: @escaping () -> Void) {
         let log = client.cluster.log(partition)
         let position = OffsetCommitRequest.OffsetCommitRequestPartition.with {
             ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (partition.index, log.end, group.name)

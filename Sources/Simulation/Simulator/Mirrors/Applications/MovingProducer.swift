@@ -19,13 +19,13 @@ final class MovingProducer: MovingApplication {
     /// The longest time that a batch has waited for its acknowledgement.
     var longestWait = Duration.zero
     private unowned let pair: ClusterPair
-    private let partitions: [NamedPartition]
+    private let partitions: [PairedPartition]
     private var producerID: Int64?
-    private var sequences: [NamedPartition: Int32] = [:]
-    private var partition: NamedPartition
+    private var sequences: [PairedPartition: Int32] = [:]
+    private var partition: PairedPartition
     private var unacknowledged: [Batch] = []
 
-    init(_ name: String, to partitions: [NamedPartition], _ pair: ClusterPair) {
+    init(_ name: String, to partitions: [PairedPartition], _ pair: ClusterPair) {
         (client, self.pair, self.partitions, partition) = (RoamingClient(name, in: pair.source, pair), pair, partitions, partitions[0])
     }
 
@@ -92,7 +92,7 @@ final class MovingTransactor: MovingApplication {
         case uninitialized(isClean: Bool)
         case idle
         case adding
-        case writing([(partition: NamedPartition, records: [Record])])
+        case writing([(partition: PairedPartition, records: [Record])])
         case ending(commits: Bool)
     }
 
@@ -103,7 +103,7 @@ final class MovingTransactor: MovingApplication {
     private var state = State.uninitialized(isClean: true)
     private var coordinator: Int32?
     private var producer: (id: Int64, epoch: Int16) = (-1, -1)
-    private var sequences: [NamedPartition: Int32] = [:]
+    private var sequences: [PairedPartition: Int32] = [:]
     private var transaction = ApplicationHistory.Transaction()
 
     init(_ name: String, _ pair: ClusterPair) { (client, self.pair) = (RoamingClient(name, in: pair.source, pair), pair) }
@@ -183,7 +183,7 @@ final class MovingTransactor: MovingApplication {
         }
     }
 
-    private func write(_ batches: [(partition: NamedPartition, records: [Record])], _ done: @escaping () -> Void) {
+    private func write(_ batches: [(partition: PairedPartition, records: [Record])], _ done: @escaping () -> Void) {
         guard let (partition, records) = batches.first else {
             state = .ending(commits: pair.random.chance(0.7))
             return done()

@@ -13,8 +13,8 @@ final class RoamingClient {
     private(set) var cluster: LinkedCluster
     private(set) var kafka: SourceClient
     private unowned let pair: ClusterPair
-    private var leaders: [NamedPartition: Leader] = [:]
-    private var epochs: [NamedPartition: Int32] = [:]
+    private var leaders: [PairedPartition: Leader] = [:]
+    private var epochs: [PairedPartition: Int32] = [:]
     private var recordCount = 0
     /// For the report of an application that makes no progress.
     private(set) var lastError = "no error"
@@ -65,7 +65,7 @@ final class RoamingClient {
 
     // MARK: - Partitions
 
-    func findLeader(of partition: NamedPartition, done: @escaping (Leader?) -> Void) {
+    func findLeader(of partition: PairedPartition, done: @escaping (Leader?) -> Void) {
         if let known = leaders[partition] { return done(known) }
         kafka.metadata(topics: [partition.topic]) { [self] result in
             let found = response(result)?.topics.first?.partitions.first { $0.partitionIndex == partition.index && $0.leaderId >= 0 }
@@ -80,18 +80,19 @@ final class RoamingClient {
         }
     }
 
-    func forgetLeader(of partition: NamedPartition) {
+    func forgetLeader(of partition: PairedPartition) {
         if leaders.removeValue(forKey: partition) != nil { kafka.rotate() }
     }
 
     /// - Parameter code: nil if there was no response.
-    func handle(_ code: ErrorCode?, of partition: NamedPartition) {
+    func handle(_ code: ErrorCode?, of partition: PairedPartition) {
         guard code != ErrorCode.none else { return }
         if let code { note(error: "\(partition): \(code)") }
         forgetLeader(of: partition)
     }
 
-    func fetch(_ partition: NamedPartition, from offset: Int64, isCommitted: Bool, done: @escaping (FetchResponse.PartitionData?) -> Void) {
+    func fetch(_ partition: PairedPartition, from offset: Int64, isCommitted: Bool, done: @escaping (FetchResponse.PartitionData?) -> Void)
+    {
         findLeader(of: partition) { [self] leader in
             guard let leader else { return done(nil) }
             let wanted = FetchRequest.FetchPartition.with {
@@ -124,7 +125,7 @@ final class RoamingClient {
 
     /// Sends one batch, and records its acknowledgement. A lost response counts as `NETWORK_EXCEPTION`.
     func produce(
-        _ records: [Record], _ options: RecordBatchBuilder.Options, to partition: NamedPartition, at leader: Leader,
+        _ records: [Record], _ options: RecordBatchBuilder.Options, to partition: PairedPartition, at leader: Leader,
         done: @escaping (ErrorCode) -> Void
     ) {
         var builder = RecordBatchBuilder(options)

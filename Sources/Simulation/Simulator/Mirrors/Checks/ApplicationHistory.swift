@@ -8,7 +8,7 @@ final class ApplicationHistory {
         var labels: [String] = []
     }
 
-    private var acknowledged: [NamedPartition: [Record]] = [:]
+    private var acknowledged: [PairedPartition: [Record]] = [:]
     private(set) var batchCount = 0
     var transactions: [Transaction] = []
     private var producerIDs: [Int64: String] = [:]
@@ -17,7 +17,7 @@ final class ApplicationHistory {
     /// The labels of the records whose transaction was open at the fork.
     private(set) var interrupted: Set<String> = []
 
-    func acknowledge(_ records: [Record], in partition: NamedPartition, at offset: Int64) {
+    func acknowledge(_ records: [Record], in partition: PairedPartition, at offset: Int64) {
         batchCount += 1
         for (delta, var record) in records.enumerated() {
             record.offset = offset + Int64(delta)
@@ -32,7 +32,7 @@ final class ApplicationHistory {
     }
 
     /// - Returns: the number of offsets that the copy lacks.
-    func fork(_ partition: NamedPartition, at offset: Int64, from original: BatchHistory) -> Int64 {
+    func fork(_ partition: PairedPartition, at offset: Int64, from original: BatchHistory) -> Int64 {
         endangered.formUnion(original.records.filter { $0.offset >= offset })
         let shared = BatchHistory(original.batches.filter { $0.header.baseOffset < offset })
         let open = Set(shared.openTransactions.values.joined())
@@ -42,7 +42,7 @@ final class ApplicationHistory {
 
     /// Every acknowledged record must be at its offset, and no record may be there twice.
     /// - Parameter mayLack: whether retention or compaction explains that a record is missing.
-    func checkRecords(of partition: NamedPartition, in log: BatchHistory, mayLack: (Record) -> Bool) throws(SimulationFailure) {
+    func checkRecords(of partition: PairedPartition, in log: BatchHistory, mayLack: (Record) -> Bool) throws(SimulationFailure) {
         var found: [String: Record] = [:]
         for record in log.records {
             guard let first = found.updateValue(record, forKey: record.label) else { continue }
@@ -78,9 +78,9 @@ final class ApplicationHistory {
 final class MovingGroupHistory {
     let name: String
     private var consuming: [String: String] = [:]
-    private(set) var committed: [NamedPartition: (offset: Int64, cluster: String)] = [:]
+    private(set) var committed: [PairedPartition: (offset: Int64, cluster: String)] = [:]
     /// A commit without a response may take effect at any later time.
-    private var uncertain: [NamedPartition: Set<Int64>] = [:]
+    private var uncertain: [PairedPartition: Set<Int64>] = [:]
 
     init(_ name: String) { self.name = name }
 
@@ -93,7 +93,7 @@ final class MovingGroupHistory {
 
     func ended(_ member: String) { consuming[member] = nil }
 
-    func commit(_ offset: Int64, of partition: NamedPartition, in cluster: String, isAcknowledged: Bool) {
+    func commit(_ offset: Int64, of partition: PairedPartition, in cluster: String, isAcknowledged: Bool) {
         if isAcknowledged { committed[partition] = (offset, cluster) } else { uncertain[partition, default: []].insert(offset) }
     }
 
@@ -103,7 +103,7 @@ final class MovingGroupHistory {
     /// - Parameters:
     ///   - floor: what was committed when the request was sent.
     ///   - end: the end of the partition in the cluster that has responded.
-    func checkFetched(_ offset: Int64, of partition: NamedPartition, floor: Int64?, end: Int64) throws(SimulationFailure) {
+    func checkFetched(_ offset: Int64, of partition: PairedPartition, floor: Int64?, end: Int64) throws(SimulationFailure) {
         let start = "group \(name) resumes \(partition) at offset \(offset)"
         guard offset <= end else { throw SimulationFailure(.safety, "\(start), past the end at \(end)") }
         guard let floor, offset < floor, uncertain[partition]?.contains(offset) != true else { return }

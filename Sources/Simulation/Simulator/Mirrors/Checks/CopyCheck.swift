@@ -4,10 +4,10 @@ import KafkaRecords
 /// Checks each batch at the moment when a partition commits it.
 struct CopyCheck {
     private let pair: ClusterPair
-    private let partition: NamedPartition
+    private let partition: PairedPartition
     private let cluster: LinkedCluster
 
-    init(_ pair: ClusterPair, _ partition: NamedPartition, in cluster: LinkedCluster) {
+    init(_ pair: ClusterPair, _ partition: PairedPartition, in cluster: LinkedCluster) {
         (self.pair, self.partition, self.cluster) = (pair, partition, cluster)
     }
 

@@ -16,7 +16,7 @@ struct OutcomeCheck {
     /// Checks that a cluster has and serves what was acknowledged in either cluster.
     /// - Returns: whether a forced promotion has torn a transaction.
     @discardableResult
-    func checkRecords(_ partitions: [NamedPartition], in cluster: LinkedCluster) throws(SimulationFailure) -> Bool {
+    func checkRecords(_ partitions: [PairedPartition], in cluster: LinkedCluster) throws(SimulationFailure) -> Bool {
         var visible: Set<String> = []
         for partition in partitions {
             let (log, isCompacted) = (cluster.log(partition), partition == MirrorTopics.table)
@@ -39,7 +39,7 @@ struct OutcomeCheck {
     }
 
     /// Checks that every replica of a mirror comes to hold what the other cluster's replicas hold.
-    func checkMirror(_ partitions: [NamedPartition], in mirror: LinkedCluster) throws(SimulationFailure) {
+    func checkMirror(_ partitions: [PairedPartition], in mirror: LinkedCluster) throws(SimulationFailure) {
         let origin = pair.other(than: mirror)
         for partition in partitions {
             try pair.wait(while: {
@@ -54,7 +54,7 @@ struct OutcomeCheck {
         }
     }
 
-    private func compareReplicas(of partition: NamedPartition, in cluster: LinkedCluster, with log: BatchHistory) throws(SimulationFailure)
+    private func compareReplicas(of partition: PairedPartition, in cluster: LinkedCluster, with log: BatchHistory) throws(SimulationFailure)
     {
         try pair.wait(for: "the replicas of \(partition) on the \(cluster)") {
             let replicas = cluster.replicas(of: partition)
@@ -77,7 +77,7 @@ struct OutcomeCheck {
     }
 
     /// Reads to the end as a client does, with the last stable offset and the list of aborted transactions.
-    private func readCommitted(_ partition: NamedPartition, in cluster: LinkedCluster) throws(SimulationFailure) -> [Record] {
+    private func readCommitted(_ partition: PairedPartition, in cluster: LinkedCluster) throws(SimulationFailure) -> [Record] {
         let (log, client) = (cluster.log(partition), RoamingClient("auditor", in: cluster, pair))
         defer { client.close() }
         var (offset, records) = (log.start, [Record]())
@@ -99,7 +99,7 @@ struct OutcomeCheck {
     }
 
     /// Clients ignore metadata with an epoch below one that they have seen. A node may lag, so this waits for a current response.
-    func checkEpochs(_ partitions: [NamedPartition], in cluster: LinkedCluster) throws(SimulationFailure) {
+    func checkEpochs(_ partitions: [PairedPartition], in cluster: LinkedCluster) throws(SimulationFailure) {
         let client = RoamingClient("auditor", in: cluster, pair)
         defer { client.close() }
         for partition in partitions {
@@ -117,7 +117,7 @@ struct OutcomeCheck {
     }
 
     /// Checks that a cluster has saved these records to a file before it discarded them.
-    func checkSaved(_ records: [Record], of partition: NamedPartition, in cluster: LinkedCluster) throws(SimulationFailure) {
+    func checkSaved(_ records: [Record], of partition: PairedPartition, in cluster: LinkedCluster) throws(SimulationFailure) {
         let places = cluster.metadata.topics[partition.topic].flatMap { cluster.metadata.mirrors[$0.id] }?.savedRecords ?? []
         var missing = Set(records)
         for words in places.map({ $0.split(separator: " ") }) {

@@ -58,7 +58,7 @@ struct Disaster {
         }
         for topic in status.topics {
             for reported in topic.partitions {
-                let partition = NamedPartition(topic: topic.name, index: reported.partition)
+                let partition = PairedPartition(topic: topic.name, index: reported.partition)
                 let (original, fork) = (source.log(partition), reported.promotionOffset)
                 var end: Int64 = 0
                 for batch in target.log(partition).batches.prefix(while: { $0.header.baseOffset < fork }) {

@@ -99,7 +99,7 @@ struct PlannedMove {
         try admin.grow(trimmed.topic, to: 2)
         try admin.set("max.message.bytes", to: "50000", of: "orders")
         try admin.trim(trimmed, before: target.log(trimmed).end)
-        for added in [NamedPartition(topic: "later", index: 0), NamedPartition(topic: trimmed.topic, index: 1)] {
+        for added in [PairedPartition(topic: "later", index: 0), PairedPartition(topic: trimmed.topic, index: 1)] {
             try stage.write(1, to: added, in: source)
             stage.partitions.append(added)
         }

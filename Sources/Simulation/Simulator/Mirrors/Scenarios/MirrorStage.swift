@@ -6,11 +6,11 @@ import PeerCalls
 
 /// The topics that every scenario starts with.
 enum MirrorTopics {
-    static let orders = [NamedPartition(topic: "orders", index: 0), NamedPartition(topic: "orders", index: 1)]
+    static let orders = [PairedPartition(topic: "orders", index: 0), PairedPartition(topic: "orders", index: 1)]
     /// Compacted.
-    static let table = NamedPartition(topic: "table", index: 0)
+    static let table = PairedPartition(topic: "table", index: 0)
     /// Its first records are deleted before the link exists.
-    static let trimmed = NamedPartition(topic: "trimmed", index: 0)
+    static let trimmed = PairedPartition(topic: "trimmed", index: 0)
     static let initial = orders + [table, trimmed]
 }
 
@@ -102,7 +102,7 @@ final class MirrorStage {
     }
 
     /// Runs a new producer until at least so many batches are acknowledged.
-    func write(_ batches: Int, to partition: NamedPartition, in cluster: LinkedCluster) throws(SimulationFailure) {
+    func write(_ batches: Int, to partition: PairedPartition, in cluster: LinkedCluster) throws(SimulationFailure) {
         writerCount += 1
         let writer = Deployment(MovingProducer("writer-\(writerCount)", to: [partition], pair), pair)
         writer.apply(.restart(cluster))

@@ -103,7 +103,7 @@ struct TroubledSource {
     }
 
     private func expectStop(
-        of partition: NamedPartition, cutsLink: Bool = false, after damage: () throws(SimulationFailure) -> Void
+        of partition: PairedPartition, cutsLink: Bool = false, after damage: () throws(SimulationFailure) -> Void
     ) throws(SimulationFailure) {
         let (log, isCut) = (target.log(partition), cutsLink || pair.random.chance(0.5))
         let (start, end) = (log.start, log.end)

@@ -7,7 +7,7 @@ import Replication
 import Storage
 
 /// A partition, by the name that it has in both clusters.
-struct NamedPartition: Hashable, CustomStringConvertible {
+struct PairedPartition: Hashable, CustomStringConvertible {
     var topic: String
     var index: Int32
 
@@ -32,7 +32,7 @@ final class LinkedCluster: CustomStringConvertible {
     /// False once all disks were rolled back, which contradicts the recorded history.
     private(set) var isObserved = true
     /// The highest leader epoch that the cluster has advertised to an application.
-    var advertisedEpochs: [NamedPartition: Int32] = [:]
+    var advertisedEpochs: [PairedPartition: Int32] = [:]
 
     init(_ name: String, _ profile: Profile, in pair: ClusterPair) {
         (description, self.pair) = (name, pair)
@@ -61,17 +61,17 @@ final class LinkedCluster: CustomStringConvertible {
 
     func phase(of topic: String) -> MirrorPhase? { phases[topic] }
 
-    func partitions(of topic: String) -> [NamedPartition] {
-        (metadata.topics[topic]?.partitions ?? []).indices.map { NamedPartition(topic: topic, index: Int32($0)) }
+    func partitions(of topic: String) -> [PairedPartition] {
+        (metadata.topics[topic]?.partitions ?? []).indices.map { PairedPartition(topic: topic, index: Int32($0)) }
     }
 
-    func group(of partition: NamedPartition) -> RaftGroupID? {
+    func group(of partition: PairedPartition) -> RaftGroupID? {
         metadata.topics[partition.topic]?.partitions.dropFirst(Int(partition.index)).first?.group
     }
 
-    func log(_ partition: NamedPartition) -> BatchHistory { group(of: partition).flatMap { logs[$0] } ?? BatchHistory() }
+    func log(_ partition: PairedPartition) -> BatchHistory { group(of: partition).flatMap { logs[$0] } ?? BatchHistory() }
 
-    func replicas(of partition: NamedPartition) -> [Partition] { group(of: partition).map(world.replicas(of:)) ?? [] }
+    func replicas(of partition: PairedPartition) -> [Partition] { group(of: partition).map(world.replicas(of:)) ?? [] }
 
     /// The problems in the health verdicts of all running nodes.
     var problems: [HealthProblem] { world.nodes.compactMap(\.alive).flatMap { HealthVerdict($0.node.gateway.health.facts).problems } }
@@ -92,7 +92,7 @@ final class LinkedCluster: CustomStringConvertible {
         }
     }
 
-    private func record(_ partition: NamedPartition, _ group: RaftGroupID) {
+    private func record(_ partition: PairedPartition, _ group: RaftGroupID) {
         guard let shadow = world.committed(group).partition, let log = logs[group] else { return }
         pair.check { () throws(SimulationFailure) in
             for batch in try LoggedBatch.read(shadow, from: log.end) {
