@@ -87,7 +87,7 @@ package struct PromotionOptions: Sendable {
     package var isDryRun = true
     /// Does not contact the source, and loses the records that were not copied.
     package var isForced = false
-    /// Promotes although groups or transactional producers remain on the source.
+    /// Promotes although groups or producers remain on the source.
     package var ignoresClients = false
 
     package init() {}
@@ -212,6 +212,8 @@ package struct LinkGroupStatus: Codable, Equatable, Sendable {
     package var sourceMembers: [String] = []
     /// The link's topics that it reads.
     package var topics: [String] = []
+    /// Up to 20 topics that it reads on the source, and that are not mirrored.
+    package var unmirroredTopics: [String] = []
 
     package init() {}
 }

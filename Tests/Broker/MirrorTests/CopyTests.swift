@@ -47,7 +47,7 @@ import Testing
         #expect(read.logStartOffset == 101 && read.lastStableOffset == source.end - 2)
         #expect(read.abortedTransactions?.map(\.firstOffset) == [1 << 33])
         #expect(try mirror.end(ofEpoch: 2).endOffset == 1 << 33)
-        #expect(try mirror.end(ofEpoch: 7).endOffset == source.end)
+        #expect(try mirror.end(ofEpoch: 7).endOffset == .max)
     }
 
     @Test func theLeaderEpochStaysAboveTheSources() throws {
@@ -74,7 +74,7 @@ import Testing
         #expect(try mirror.report.lag == 100)
         #expect(try mirror.fetch(from: 105).errorCode == .none)
         #expect(try mirror.end(ofEpoch: 40).endOffset >= 100)
-        #expect(try mirror.end(ofEpoch: 41).endOffset == 110)
+        #expect(try mirror.end(ofEpoch: 41).endOffset == .max)
     }
 
     @Test func theCopyKeepsToItsRate() throws {
@@ -102,6 +102,17 @@ import Testing
         mirror.node.environment.journal.release()
         try mirror.run()
         #expect(try mirror.report.endOffset == 100)
+    }
+
+    @Test func aBacklogsOldestProducersAreEvicted() throws {
+        var limits = Limits()
+        limits.recordLog.producersMax = 16
+        let mirror = try MirrorFixture(limits: limits)
+        for producer: Int64 in 1...40 { try mirror.source.append(batch(producer: producer)) }
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(2))
+        let remembered = try mirror.partition.mirror?.producerStates ?? [:]
+        #expect(remembered.count <= 16 && remembered[40] != nil)
     }
 
     @Test func idlePartitionsAreInNoRequest() throws {
@@ -160,6 +171,21 @@ import Testing
         #expect(report.phase == .stopped && report.divergedAt == 4 && report.endOffset == 6)
         let path = try #require(report.savedFile?.split(separator: " ").first)
         #expect(try mirror.node.environment.disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
+    }
+
+    @Test func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion() throws {
+        for _ in 0..<10 { try source.append(batch(10)) }
+        mirror.settings.bytesPerSecond = 100
+        try mirror.enter(.copying)
+        #expect(try mirror.report.sourceEndOffset == 100)
+        source.log.removeLast(5)
+        source.elect(epoch: 41)
+        mirror.settings.bytesPerSecond = 0
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(3))
+        #expect(try mirror.report.lag == 0)
+        try mirror.promote()
+        #expect(try mirror.report.promotionOffset == 50)
     }
 
     @Test func theLogStartFollowsUntilUnreadRecordsExpire() throws {

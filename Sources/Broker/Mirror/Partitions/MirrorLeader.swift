@@ -66,6 +66,8 @@ final class MirrorLeader: MirrorLeading {
 
     var sourceEnd: Int64? { partition.sourceEnd }
 
+    var forwardedEnd: Int64 { copier.isFollowing ? forwarder.forwardedEnd : 0 }
+
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 
     func forward(_ batch: AppendBatch, done: @escaping WriteForwarder.Completion) { forwarder.forward(batch, done: done) }
@@ -126,6 +128,9 @@ final class MirrorLeader: MirrorLeading {
             return enter(phase)
         }
         forwarder.isOpen = phase == .copying
+        if forwarder.isIdle, partition.now >= forwarder.settlesAt, let end = partition.sourceEnd, log.nextOffset >= end {
+            partition.directWrites.expectNothing()
+        }
         if let offset = progress.divergedAt, progress.savedFile == nil {
             divergent = divergent ?? DivergentRecords(partition, from: offset)
             divergent?.advance(progress)
@@ -200,7 +205,23 @@ final class MirrorLeader: MirrorLeading {
         if !log.isMirror, endQuery?.end != nil { endQuery = nil }
         writeBack?.recheck()
         advance()
+        checkSourceEnd()
         saveLag()
+    }
+
+    /// An unclean election may lose records that are not copied yet. Unlike a fetch, ListOffsets never falls after a clean one (KIP-207).
+    private func checkSourceEnd() {
+        guard log.isMirror, copier.isFollowing, partition.isSourceEndInDoubt else { return }
+        partition.query(.end) { [weak self] found in
+            guard let self else { return }
+            partition.noteSourceEnd(found.endOffset)
+            guard partition.isSourceEndInDoubt, let known = partition.sourceEnd else { return }
+            partition.report(.error, "the source has lost offsets \(found.endOffset) to \(known - 1) before they were copied")
+            // A drain must still wait for the writes that this leader has acknowledged.
+            partition.replaceSourceEnd(with: max(found.endOffset, forwarder.forwardedEnd))
+            copier.forgetSamples()
+            endQuery = nil
+        }
     }
 
     /// The next leader may never reach the source. It needs the lag to estimate a loss, and to know whether tombstones may be missing.
@@ -229,6 +250,8 @@ final class MirrorLeader: MirrorLeading {
         guard let progress else { return .starting }
         // It is not known yet whether the source has the partition's own records.
         if progress.isDemoted, progress.firstOffset == log.endOffset, !copier.isFollowing { return .starting }
+        // Until it has caught up once, any compaction gap may hide a tombstone.
+        if progress.isDemoted, progress.phase == .copying, progress.completeAt == 0, log.tombstoneMilliseconds != nil { return .starting }
         guard progress.phase == .draining else { return .copying }
         guard let endQuery, endQuery.version == progress.version, let end = endQuery.end, copier.isFollowing else { return .draining }
         return log.endOffset >= end && log.openTransactions.isEmpty ? .drained : .draining
@@ -262,6 +285,7 @@ final class MirrorLeader: MirrorLeading {
     }
 
     private func describeCopy(_ progress: MirrorProgress?, in report: inout MirroredPartitionReport) {
+        for (id, seenAt) in partition.directWrites.recent { report.directProducers[id] = partition.now - seenAt }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
         (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)

@@ -43,6 +43,7 @@ final class MirroredPartition {
     let log: PartitionMirror
     unowned let host: MirrorHost
     var order: MirrorOrder
+    var directWrites: DirectWrites
 
     private(set) weak var link: SourceLink?
     /// nil until a lookup has found it, and after each failure.
@@ -57,6 +58,8 @@ final class MirroredPartition {
     /// Only one change of the progress is in flight, so each builds on the committed one.
     private(set) var isLogging = false
     private(set) var pause: RetryPause
+    /// The source's leader epoch when it last reported ``sourceEnd``.
+    private var sourceEndEpoch: Int32 = -1
     private var isLookingUp = false
     private var lookUpAt = Instant.origin
     private var alarm: Instant?
@@ -64,6 +67,7 @@ final class MirroredPartition {
     init(_ key: SourcePartition, log: PartitionMirror, order: MirrorOrder, host: MirrorHost) {
         (self.key, self.log, self.order, self.host) = (key, log, order, host)
         pause = RetryPause(host.pacing.backOff)
+        directWrites = DirectWrites(at: host.runtime.now, settleTime: host.pacing.settleTime)
     }
 
     var now: Instant { host.runtime.now }
@@ -111,6 +115,7 @@ final class MirroredPartition {
     }
 
     func forgetSource() {
+        directWrites = DirectWrites(at: now, settleTime: host.pacing.settleTime)
         (sourceEnd, isRecreated) = (nil, false)
         change(to: nil)
     }
@@ -144,7 +149,12 @@ final class MirroredPartition {
         }
     }
 
-    func noteSourceEnd(_ end: Int64) { if end >= 0 { sourceEnd = max(sourceEnd ?? 0, end) } }
+    func noteSourceEnd(_ end: Int64) { if end >= sourceEnd ?? 0 { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) } }
+
+    /// Whether ``sourceEnd`` is from an earlier leader of the source, and the current one has not reached it.
+    var isSourceEndInDoubt: Bool { sourceEnd != nil && (source?.epoch ?? -1) > sourceEndEpoch }
+
+    func replaceSourceEnd(with end: Int64) { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) }
 
     /// Starts again from the lookup, after a pause.
     func fail(_ text: String) {

@@ -57,6 +57,9 @@ final class PartitionCopier {
         return max(samples.completeAt, progress?.completeAt ?? 0)
     }
 
+    /// The log may never reach the ends that the source reported before it lost records.
+    func forgetSamples() { samples = LagSamples(completeAt: samples.completeAt) }
+
     private func sampleIdleTime() {
         if isConfirmedByFetcher, let fetcher, let end = sourceOffsets?.end, end <= cursor.offset {
             samples.note(sourceEnd: end, at: fetcher.confirmedAt)
@@ -252,6 +255,7 @@ final class PartitionCopier {
         }
         sampleIdleTime()
         for batch in batches { guard enqueue(batch) else { return } }
+        partition.directWrites.noteSourceEnd(offsets.end, resumes: sourceOffsets == nil, at: partition.now)
         (sourceOffsets, isConfirmedByFetcher) = (offsets, true)
         samples.note(sourceEnd: offsets.end, at: sentAt)
         if pending.isEmpty { partition.succeed() }
@@ -303,6 +307,7 @@ final class PartitionCopier {
     // MARK: - Appending
 
     private func proposePending() {
+        log.evictProducersIfFull()
         while let batch = pending.first {
             do throws(StorageError) {
                 try log.append(batch)
@@ -317,6 +322,7 @@ final class PartitionCopier {
             (pendingBytes, blockedSince) = (pendingBytes - batch.header.sizeInBytes, nil)
             host.countBuffered(-batch.header.sizeInBytes)
             copiedBytes += Int64(batch.header.sizeInBytes)
+            partition.directWrites.noteCopied(batch.header, at: partition.now)
             partition.succeed()
         }
         if let start = sourceOffsets?.start { log.followLogStart(start) }

@@ -21,6 +21,8 @@ final class WriteForwarder {
     /// Until then, a batch whose outcome is unknown may well reach the source. That includes those of the previous leader.
     private(set) var settlesAt: Instant
     private(set) var forwardedRecords: Int64 = 0
+    /// The source's offset after the batches that it has accepted. 0 after ``abandon()``.
+    private(set) var forwardedEnd: Int64 = 0
     /// Why the source has rejected the last batch, if only an operator can help.
     private(set) var denial: (text: String, since: Instant)?
 
@@ -104,6 +106,7 @@ final class WriteForwarder {
         else { return reject(batch, unavailable(partition.trouble?.text ?? "its writes are paused"), done) }
         if !isKnown(batch.producerID), log.awaitsEarlierBatch(than: batch) { return reject(batch, .earlierBatchAwaited, done) }
         flightCount += 1
+        partition.directWrites.expect(batch.recordCount, of: batch.producerID, at: partition.now)
         flights.append(Flight(number: flightCount, batch: batch, done: done))
         (attempt, held, self.producer) = (partition.attempt, nil, producer)
         producer.add(batch.bytes, to: partition.key) { [weak self, unowned host = partition.host, number = flightCount] outcome in
@@ -115,7 +118,7 @@ final class WriteForwarder {
 
     /// Gives up the batches in flight, because the source's acknowledgement would no longer mean that this cluster gets them.
     func abandon() {
-        isOpen = false
+        (isOpen, forwardedEnd) = (false, 0)
         guard !flights.isEmpty else { return }
         for flight in flights { fail(flight.number, .outcomeUnknown) }
         producer?.failWaiting(of: [partition.key])
@@ -127,10 +130,15 @@ final class WriteForwarder {
         guard let batch = flights.first(where: { $0.number == number })?.batch else { return }
         switch outcome {
         case .failure(let failure):
+            if !failure.wasSent { partition.directWrites.stopExpecting(batch.recordCount, of: batch.producerID) }
             if attempt == partition.attempt { partition.fail(failure.description) }
             fail(number, failure.wasSent ? .outcomeUnknown : unavailable(failure.description))
         case .success(let response) where response.errorCode.isNone: acknowledge(number, batch, response)
-        case .success(let response): passOn(response.errorCode, response.errorMessage, to: number)
+        case .success(let response):
+            if !response.errorCode.retriable || response.errorCode == .notEnoughReplicas {
+                partition.directWrites.stopExpecting(batch.recordCount, of: batch.producerID)
+            }
+            passOn(response.errorCode, response.errorMessage, to: number)
         }
     }
 
@@ -139,7 +147,9 @@ final class WriteForwarder {
         if accepted.count >= Self.acceptedMax { accepted = [] }
         accepted.insert(batch.producerID)
         log.noteForwarded(batch)
-        partition.noteSourceEnd(response.baseOffset &+ Int64(batch.recordCount))
+        let end = response.baseOffset &+ Int64(batch.recordCount)
+        partition.noteSourceEnd(end)
+        forwardedEnd = max(forwardedEnd, end)
         (forwardedRecords, denial) = (forwardedRecords + Int64(batch.recordCount), nil)
         let outcome = AppendOutcome(
             baseOffset: response.baseOffset, logStart: response.logStartOffset, originalTimestamp: response.logAppendTimeMs)

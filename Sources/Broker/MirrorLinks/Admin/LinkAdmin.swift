@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import HashTreeCollections
 import KafkaProtocol
 import PeerCalls
 
@@ -10,6 +11,7 @@ struct LinkAdmin {
     let principal: String
     let respond: (MirrorReply) -> Void
     private let deadline: Instant
+    private var wasPostponed = false
 
     init(host: LinkHost, principal: String, respond: @escaping (MirrorReply) -> Void) {
         (self.host, self.principal, self.respond) = (host, principal, respond)
@@ -43,7 +45,8 @@ struct LinkAdmin {
         case .update(let name, let changes): try LinkSetup(admin: self).update(target(name).link, changes)
         case .delete(let name, let deletesTopics, let isDryRun):
             try LinkSetup(admin: self).delete(target(name), deletesTopics: deletesTopics, isDryRun: isDryRun)
-        case .promote(let name, let topics, let options): try LinkPromotion(admin: self, target: target(name, topics)).promote(options)
+        case .promote(let name, let topics, let options):
+            try LinkPromotion(admin: self, target: target(name, topics)).promote(options) { postpone(operation, by: $0) }
         case .reverse(let name, let topics, let bootstrap, let security, let isDryRun):
             try LinkReversal(admin: self).reverse(target(name, topics), bootstrap: bootstrap, security: security, isDryRun: isDryRun)
         case .yield(let name, let cluster, let settings, let topics, let isDryRun):
@@ -53,10 +56,20 @@ struct LinkAdmin {
             try LinkRemedies(admin: self, target: target(name)).revert(cancels: cancels, isDryRun: isDryRun)
         case .moveGroups(let name, let groups): try LinkRemedies(admin: self, target: target(name)).move(groups)
         case .recopy(let name, let topics, let isDryRun):
-            try LinkRemedies(admin: self, target: target(name)).recopy(Self.filter(topics), isDryRun: isDryRun)
+            try LinkRemedies(admin: self, target: target(name, topics, orDeleted: true)).recopy(isDryRun: isDryRun)
         case .fenceSource(let name, let topics, let isDryRun):
             try LinkRemedies(admin: self, target: target(name, topics)).fence(isDryRun: isDryRun)
         }
+    }
+
+    /// Starts the request again later, since the link may change meanwhile.
+    /// - Returns: false if it has waited before, or would miss its deadline.
+    private func postpone(_ operation: MirrorOperation, by delay: Duration) -> Bool {
+        guard !wasPostponed, context.now + delay < deadline else { return false }
+        var later = self
+        later.wasPostponed = true
+        context.after(delay) { [later] in later.perform(operation) }
+        return true
     }
 
     static func filter(_ patterns: [String]) throws(MirrorReply) -> LinkFilter {
@@ -67,13 +80,15 @@ struct LinkAdmin {
         }
     }
 
-    private func target(_ name: String, _ patterns: [String] = []) throws(MirrorReply) -> LinkTarget {
+    /// - Parameter orDeleted: whether a pattern may instead match a mirror that was deleted here.
+    private func target(_ name: String, _ patterns: [String] = [], orDeleted: Bool = false) throws(MirrorReply) -> LinkTarget {
         guard let link = context.image.mirrors.link(name), let session = host.session(name) else {
             let names = context.image.mirrors.links.map(\.name)
             throw MirrorReply(
                 .resourceNotFound, "there is no link '\(name)'" + (names.isEmpty ? "" : "; the links are \(Phrase.list(names))"))
         }
-        let (all, filter) = (session.source.topics.map(\.name), try Self.filter(patterns))
+        let deleted: [String] = orDeleted ? context.image.mirrors.ledger(of: name).deletedTopics.keys.sorted() : []
+        let (all, filter) = (session.source.topics.map(\.name) + deleted, try Self.filter(patterns))
         for pattern in patterns where try Self.filter([pattern]).select(all).isEmpty {
             throw MirrorReply(.unknownTopicOrPartition, "'\(pattern)' matches no topic of the link \(name)")
         }

@@ -11,12 +11,16 @@ struct LinkPromotion {
     private var context: LinkContext { admin.context }
     private var name: String { target.link.name }
 
-    func promote(_ options: PromotionOptions) throws(MirrorReply) {
+    /// - Parameter postpone: has the request repeated after a delay. It returns false if the request cannot wait.
+    func promote(_ options: PromotionOptions, postpone: @escaping (Duration) -> Bool) throws(MirrorReply) {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         // A repeated request only waits for the first.
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return awaitEnd(of: target.topics, []) }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
+            // A producer that has just moved looks like one that remains.
+            let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
+            if !options.isDryRun, blockers == [LinkFindings.producerOnSource], postpone(context.limits.groupQuiet) { return }
             let names = topics.filter(\.state.phase.followsSource).map(\.name)
             let action = "promote \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: options.isDryRun) else { return }
@@ -44,7 +48,11 @@ struct LinkPromotion {
                     context.progress(of: topics) { progress in
                         let words = LinkFindings(link: name, topics: topics, progress: progress)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
+                        // After a reversal, the source forwards its producers' writes.
+                        if clients != .note { findings += words.directProducers(clients, quiet: context.limits.groupQuiet) }
+                        findings += words.partlyMirrored(groups.groups)
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
+                        findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
                             findings.append(
@@ -61,12 +69,17 @@ struct LinkPromotion {
         let topics = target.topics
         context.progress(of: topics) { progress in
             let names = topics.filter { !$0.state.phase.acceptsWrites }.map(\.name)
-            var findings = LinkFindings(link: name, topics: topics, progress: progress).losses
+            let words = LinkFindings(link: name, topics: topics, progress: progress)
+            // Nothing blocks a forced promotion.
+            var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
+            uncopied += target.session.topics.findings.filter { $0.code == "schemas-not-copied" }
+            let missing = words.missingSchemas(in: context.image, .warning) + uncopied
+            var findings = words.losses + missing
             let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
             findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
-            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, []) }
+            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, missing) }
         }
     }
 

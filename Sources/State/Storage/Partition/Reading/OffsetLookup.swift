@@ -61,7 +61,9 @@ struct OffsetLookup {
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
-            let end = partition.readableEnd(committedOnly: query.committedOnly)
+            var end = partition.readableEnd(committedOnly: query.committedOnly)
+            // Kafka Connect and Streams read up to this offset, and expect to find the records that they have written.
+            if let mirror = partition.leadership?.mirror, end == partition.highWatermark { end = max(end, mirror.forwardedEnd) }
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
         case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
@@ -113,12 +115,13 @@ struct OffsetLookup {
     /// Until a mirror has reached its source, the log has the epochs of its own leaders.
     private var hasValidEpochs: Bool { !partition.isMirror || partition.image.mirror.isActive }
 
-    /// The epoch may continue on the source. A consumer that has read further there must not take the mirror's lag for a truncation.
+    /// The epoch may continue on the source, past any end that the mirror has heard of. A consumer that has read further there must not
+    /// take the mirror's lag for a truncation. A forced promotion raises the epoch, so the consumer then asks again.
     private func endOfMirroredEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
-        let sourceEnd = partition.leadership?.mirror?.sourceEnd
-        guard hasValidEpochs, sourceEnd != nil || epoch == log.epochs.latest else { return .failure(.endUnknown) }
-        let end = max(partition.highWatermark, sourceEnd ?? partition.image.mirror.progress?.sourceEnd ?? 0)
-        return .success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epoch))
+        guard hasValidEpochs, epoch == log.epochs.latest || partition.leadership?.mirror?.sourceEnd != nil else {
+            return .failure(.endUnknown)
+        }
+        return .success(OffsetOutcome(offset: .max, timestamp: -1, leaderEpoch: epoch))
     }
 }
 
