@@ -1,5 +1,6 @@
 """A whole migration as docs/kafka/migration.md describes it, under applications that keep running."""
 
+import collections
 import concurrent.futures
 import contextlib
 import itertools
@@ -126,8 +127,11 @@ class Migration:
         for producer in self.producers:
             producer.stop_oldest()
         stored = {record.place: record.value.decode() for record in site.records(self.topic, PARTITIONS)}
-        written = sorted(event[:2] for producer in self.producers for event in producer.events())
-        assert written == list(stored.items()), f"lost, repeated or moved: {sorted(set(written) ^ stored.items())[:10]}"
+        written = [event for producer in self.producers for event in producer.events()]
+        sent, kept = collections.Counter(event.value for event in written), collections.Counter(stored.values())
+        assert sent == kept, f"lost: {list(sent - kept)[:10]}, repeated: {list(kept - sent)[:10]}"
+        moved = [event for event in written if event.place[1] >= 0 and stored.get(event.place) != event.value]
+        assert not moved, f"acknowledged with another offset: {moved[:10]}"
         for reader in self.groups + self.resumers:
             until(f"{reader.name} reads every record", lambda reader=reader: {event.place: event.value for event in reader.events()} == stored)
             before, after = ({event.place for event in reader.events(side.address)} for side in (self.source, self.target))

@@ -116,7 +116,9 @@ def run(stopped: threading.Event, role: str, name: str, bootstrap: str, topic: s
             emit("error", name, error)
         else:
             age = int(time.time() * 1000) - record.timestamp()[1]
-            emit("written" if role == "produce" else "read", name, record.partition(), record.offset(), record.value().decode(), age)
+            # librdkafka has no offset for a batch whose success it infers from that of the next one.
+            offset = -1 if record.offset() is None else record.offset()
+            emit("written" if role == "produce" else "read", name, record.partition(), offset, record.value().decode(), age)
 
     settings = {"bootstrap.servers": bootstrap, "client.id": name, "log_level": 2}
     if role == "produce":

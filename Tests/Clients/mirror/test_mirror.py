@@ -98,14 +98,20 @@ def test_groups_of_the_new_protocols_move_when_they_have_left_the_source(link: L
             old.subscribe([topic])
             assert len(old.consume(10, DEADLINE)) == 10
             until("the queue is worked off", lambda: len(set(old_worker.values)) == 10)
+            finished = set(old_worker.values)
+            # Kafka stores a start offset only with the next acknowledgement.
+            source.write(topic, 1)
+            until("the queue gets one more", lambda: len(set(old_worker.values)) == 11)
             new = on_target.enter_context(target.consumer(group, settings))
             new.subscribe([topic])
             worker = on_target.enter_context(contextlib.closing(Worker("java", target.address, queue, topic)))
             link.wait("both wait", lambda: link.states("groups") == {group: "waiting", queue: "waiting"})
             old.commit(asynchronous=False)
         source.write(topic, 1)
-        record = new.poll(DEADLINE)
-        assert record.offset() == 10 and set(link.wait("the queue moves", lambda: worker.values)) == {record.value().decode()}
+        records = new.consume(2, DEADLINE)
+        assert [record.offset() for record in records] == [10, 11]
+        link.wait("the queue moves", lambda: records[1].value().decode() in worker.values)
+        assert finished.isdisjoint(worker.values)
 
 
 def test_promotion_is_by_topic_and_reports_a_forgotten_producer(link: Link) -> None:
