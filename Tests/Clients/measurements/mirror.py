@@ -49,7 +49,7 @@ def backlog(link: Link, scale: float) -> None:
         ended = time.monotonic()
         creation.result()
     rate = (records - first) / (ended - began)
-    report("backlog", copied_per_second=rate, produced_per_second=produced, ratio=rate / produced, seconds_to_first_record=began - created)
+    report("backlog", copied_per_second=rate, produced_per_second=produced, ratio=rate / produced, ratio_with_creation=records / (ended - created) / produced)
 
 
 def arrivals(site: Site, topic: str, end: float) -> dict[int, float]:
