@@ -228,4 +228,19 @@ import Testing
         #expect(try mirror.report.endOffset == (hasOutage ? 1 : 10))
         #expect(try (mirror.report.trouble?.contains("tombstones") == true) == hasOutage)
     }
+
+    @Test(arguments: [false, true]) func aSourceThatHidesItsEpochIsCheckedWhenItsBatchesHaveANewOne(losesRecord: Bool) throws {
+        for _ in 0..<2 { try source.append(batch()) }
+        source.epoch = -1
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(2))
+        if losesRecord { source.log.removeLast() }
+        source.elect(epoch: 41)
+        for _ in 0..<2 { try source.append(batch()) }
+        source.epoch = -1
+        try mirror.run(for: .seconds(1))
+        let report = try mirror.report
+        #expect(report.endOffset == (losesRecord ? 2 : 4))
+        #expect((report.divergedAt == 1) == losesRecord)
+    }
 }

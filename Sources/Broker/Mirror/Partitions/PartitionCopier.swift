@@ -28,6 +28,8 @@ final class PartitionCopier {
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
     /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
     private var overlap: RecordBatchHeader?
+    /// The last new epoch that has caused a check, if the source hides its current one.
+    private var checkedEpoch: Int32 = -1
     /// Fetched batches that are not proposed yet.
     private var pending = Deque<RecordBatch>()
     private var pendingBytes = 0
@@ -242,6 +244,14 @@ final class PartitionCopier {
             batches = try MirroredBatches.verified(records.get(), after: cursor.epoch)[...]
         } catch {
             return fail("the source's records from offset \(cursor.offset) on are invalid: \(error)")
+        }
+        // A single-address listener does not fail a fetch after an election, so only the batches show that the log may have changed.
+        if partition.source?.epoch == -1, progress != nil, let epoch = batches.first?.header.partitionLeaderEpoch,
+            epoch > cursor.epoch, epoch > checkedEpoch
+        {
+            checkedEpoch = epoch
+            reset()
+            return partition.wake()
         }
         if let own = overlap {
             guard let theirs = batches.first?.header else { return }
