@@ -43,6 +43,8 @@ struct MirrorAdministrator {
         try pair.wait(every: .milliseconds(300)) { () throws(SimulationFailure) in
             guard let reply = try attempt(operation) else { return "\(Self.name(of: operation)) gets no reply from the \(cluster)" }
             last = reply
+            // An attempt without a reply may have succeeded.
+            if case .delete = operation, reply.code == .resourceNotFound { return nil }
             return reply.code == .none ? nil : "\(Self.name(of: operation)) fails on the \(cluster): \(Self.text(of: reply))"
         }
         return last

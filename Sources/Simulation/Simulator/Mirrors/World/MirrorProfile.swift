@@ -26,7 +26,8 @@ struct MirrorProfile {
         default: sites = FaultSite.allCases
         }
         var random = SeededRandom(seed: seed ^ 0x4D49_5252_4F52)
-        source = Self.cluster(nodes: nodes, isFaulty: sites.contains(.source), using: &random)
+        // A transaction tears when its partitions have different leaders.
+        source = Self.cluster(nodes: nodes ?? (scenario == .failover ? 3 : nil), isFaulty: sites.contains(.source), using: &random)
         target = Self.cluster(nodes: nodes, isFaulty: sites.contains(.target), using: &random)
         linkDelay = .milliseconds(random.pick(1, 5, 30))
     }
