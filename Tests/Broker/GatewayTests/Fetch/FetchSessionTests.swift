@@ -29,40 +29,39 @@ struct FetchSessionTests {
         FetchSession(id: 5, targets: targets, usesTopicIDs: false, at: .origin)
     }
 
+    private func note(_ data: [FetchResponse.PartitionData], in session: inout FetchSession) -> [Bool] {
+        session.noteResponse(to: session.partitions.map(\.target), data) { _ in true }
+    }
+
     @Test func onlyChangedPartitionsAreReturned() {
-        let (a, b) = (target(0), target(1))
-        var session = session([a, b])
-        #expect(
-            session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 0)], known: []) == [
-                a.key, b.key,
-            ])
-        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 0)], known: []).isEmpty)
-        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 0), b.key: makeResponse(highWatermark: 1)], known: []) == [b.key])
-        #expect(
-            session.noteResponse([a.key: makeResponse(highWatermark: 0, records: 9), b.key: makeResponse(highWatermark: 1)], known: []) == [
-                a.key
-            ])
+        var session = session([target(0), target(1)])
+        let (atZero, atOne) = (makeResponse(highWatermark: 0), makeResponse(highWatermark: 1))
+        let responses = [[atZero, atZero], [atZero, atZero], [atZero, atOne], [makeResponse(highWatermark: 0, records: 9), atOne]]
+        let changes = responses.map { note($0, in: &session) }
+        #expect(changes == [[true, true], [false, false], [false, true], [true, false]])
     }
 
     @Test func anErrorIsReturnedUntilItClearsAndSoIsItsEnd() {
-        let a = target(0)
-        var session = session([a])
-        for _ in 0..<3 {
-            #expect(session.noteResponse([a.key: makeResponse(highWatermark: -1, error: .notLeaderOrFollower)], known: []) == [a.key])
-        }
-        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 4)], known: []) == [a.key])
-        #expect(session.noteResponse([a.key: makeResponse(highWatermark: 4)], known: []).isEmpty)
+        var session = session([target(0)])
+        let (failed, healthy) = (makeResponse(highWatermark: -1, error: .notLeaderOrFollower), makeResponse(highWatermark: 4))
+        let changes = [failed, failed, failed, healthy, healthy].flatMap { note([$0], in: &session) }
+        #expect(changes == [true, true, true, true, false])
     }
 
     @Test func partitionsThatBroughtRecordsAreReadLastNextTime() {
-        let targets = (0..<4).map { target(Int32($0)) }
+        var session = session((0..<6).map { target(Int32($0)) })
+        _ = note([9, 0, 9, 9, 0, 0].map { makeResponse(highWatermark: 5, records: $0) }, in: &session)
+        #expect(session.partitions.map(\.target.key.partition) == [1, 4, 5, 0, 2, 3])
+    }
+
+    @Test func aResponseFindsItsPartitionsAfterAnotherRequestHasChangedTheSession() {
+        let targets = [target(0), target(1), target(2)]
         var session = session(targets)
-        var responses: [FetchTarget.Key: FetchResponse.PartitionData] = [:]
-        for (position, target) in targets.enumerated() {
-            responses[target.key] = makeResponse(highWatermark: 5, records: position < 2 ? 9 : 0)
-        }
-        _ = session.noteResponse(responses, known: [])
-        #expect(session.partitions.map(\.target.key.partition) == [2, 3, 0, 1])
+        session.update([target(3)], forgotten: [target(0).key])
+        let changes = session.noteResponse(to: targets, [10, 11, 12].map { makeResponse(highWatermark: $0) }) { $0 == 2 }
+        #expect(changes == [false, true, true])
+        #expect(session.partitions.map(\.highWatermark) == [11, 12, -1])
+        #expect(session.partitions.map(\.wasKnown) == [false, true, false])
     }
 
     @Test func anIncrementalFetchMovesAddsAndForgetsPartitions() {

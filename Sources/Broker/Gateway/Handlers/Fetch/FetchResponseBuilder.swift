@@ -22,19 +22,14 @@ struct FetchResponseBuilder {
         }
         for index in data.indices where !data[index].errorCode.isNone { data[index].errorCode = data[index].errorCode.known(to: request) }
         var response = FetchResponse()
-        var listed: Set<FetchTarget.Key>?
+        var listed: [Bool]?
         if let session {
             response.sessionId = session.id
-            var byKey: [FetchTarget.Key: PartitionData] = [:]
-            var known: Set<FetchTarget.Key> = []
-            for (index, target) in partitions.targets.enumerated() {
-                byKey[target.key] = data[index]
-                if partitions.group(at: index) != nil { known.insert(target.key) }
-            }
-            let changed = sessions.noteResponse(in: session.id, byKey, known: known)
+            let changed = sessions.noteResponse(in: session.id, to: partitions.targets, data) { partitions.group(at: $0) != nil }
             if !isFull { listed = changed }
         }
-        for (index, target) in partitions.targets.enumerated() where listed?.contains(target.key) ?? true {
+        for index in data.indices where listed?[index] ?? true {
+            let target = partitions.targets[index]
             let isSameTopic = response.responses.last.map { $0.topic == target.key.topic && $0.topicId == target.key.topicID } ?? false
             if !isSameTopic {
                 response.responses.append(

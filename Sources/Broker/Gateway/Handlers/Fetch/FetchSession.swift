@@ -12,6 +12,15 @@ struct FetchSession: Sendable {
         /// Whether the topic id ever resolved in this session. A topic that is deleted later is then an unknown partition, not an unknown
         /// id.
         var wasKnown = false
+
+        /// - Returns: whether the response has news other than records.
+        fileprivate mutating func note(_ response: FetchResponse.PartitionData) -> Bool {
+            let hasMoved = response.highWatermark != highWatermark || response.logStartOffset != logStart
+            // After an error, list the partition in the next response too, so that the client sees it recover.
+            highWatermark = response.errorCode.isNone ? response.highWatermark : -1
+            logStart = response.logStartOffset
+            return hasMoved || !response.errorCode.isNone || response.divergingEpoch.epoch >= 0 || response.preferredReadReplica >= 0
+        }
     }
 
     let id: Int32
@@ -42,47 +51,35 @@ struct FetchSession: Sendable {
             partitions.removeAll { gone.contains($0.target.key) }
         }
         guard !targets.isEmpty else { return }
-        var places: [FetchTarget.Key: Int] = [:]
-        for (place, partition) in partitions.enumerated() { places[partition.target.key] = place }
-        for target in targets {
-            if let place = places[target.key] {
-                if mutant == .sessionChangeForgotten { continue }
-                partitions[place].target = target
-            } else {
-                partitions.append(Partition(target: target))
-            }
+        var unmatched = Dictionary(targets.lazy.map { ($0.key, $0) }) { $1 }
+        // The partitions that returned records have moved to the end, and they are usually the ones that change.
+        for place in partitions.indices.reversed() {
+            guard let target = unmatched.removeValue(forKey: partitions[place].target.key) else { continue }
+            if mutant != .sessionChangeForgotten { partitions[place].target = target }
+            if unmatched.isEmpty { return }
         }
+        partitions += targets.filter { unmatched[$0.key] != nil }.map { Partition(target: $0) }
     }
 
-    /// Records a response, and returns the partitions that have changed since the previous one.
-    /// - Parameter responses: the response's data by partition. A partition that was not read has no entry.
-    mutating func noteResponse(_ responses: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>) -> Set<
-        FetchTarget.Key
-    > {
-        var changed: Set<FetchTarget.Key> = []
+    /// Records a response. The result and all parameters are indexed like `targets`.
+    /// - Parameter exists: whether the partition was found.
+    /// - Returns: whether each partition has changed since the previous response.
+    mutating func noteResponse(to targets: [FetchTarget], _ data: [FetchResponse.PartitionData], exists: (Int) -> Bool) -> [Bool] {
+        // The order differs only if another request has used the session meanwhile.
+        let isAligned = targets.count == partitions.count && targets.indices.allSatisfy { targets[$0].key == partitions[$0].target.key }
+        let indices: [FetchTarget.Key: Int] = isAligned ? [:] : Dictionary(zip(targets.map(\.key), targets.indices)) { $1 }
+        var changed = [Bool](repeating: false, count: targets.count)
         var withRecords: [Partition] = []
-        var others: [Partition] = []
-        for var partition in partitions {
-            let key = partition.target.key
-            guard let response = responses[key] else {
-                others.append(partition)
-                continue
+        for place in partitions.indices {
+            var hasRecords = false
+            if let index = isAligned ? place : indices[partitions[place].target.key] {
+                if exists(index) { partitions[place].wasKnown = true }
+                hasRecords = (data[index].records?.count ?? 0) > 0
+                changed[index] = partitions[place].note(data[index]) || (hasRecords && mutant != .sessionRecordsKeptBack)
             }
-            if known.contains(key) { partition.wasKnown = true }
-            let hasRecords = (response.records?.count ?? 0) > 0
-            let hasNewRecords = hasRecords && mutant != .sessionRecordsKeptBack
-            if hasNewRecords || !response.errorCode.isNone || response.highWatermark != partition.highWatermark
-                || response.logStartOffset != partition.logStart || response.divergingEpoch.epoch >= 0
-                || response.preferredReadReplica >= 0
-            {
-                changed.insert(key)
-            }
-            // After an error, list the partition in the next response too, so that the client sees it recover.
-            partition.highWatermark = response.errorCode.isNone ? response.highWatermark : -1
-            partition.logStart = response.logStartOffset
-            if hasRecords { withRecords.append(partition) } else { others.append(partition) }
+            if hasRecords { withRecords.append(partitions[place]) } else { partitions.swapAt(place - withRecords.count, place) }
         }
-        partitions = others + withRecords
+        partitions.replaceSubrange((partitions.count - withRecords.count)..., with: withRecords)
         return changed
     }
 }

@@ -80,15 +80,13 @@ final class FetchSessions: Sendable {
     }
 
     /// Records a response in its session.
-    /// - Returns: the partitions that have changed since the previous response, or nil if the session is gone.
-    func noteResponse(
-        in id: Int32, _ responses: [FetchTarget.Key: FetchResponse.PartitionData], known: Set<FetchTarget.Key>
-    ) -> Set<FetchTarget.Key>? {
+    /// - Returns: whether each partition has changed since the previous response, or nil if the session is gone.
+    func noteResponse(in id: Int32, to targets: [FetchTarget], _ data: [FetchResponse.PartitionData], exists: (Int) -> Bool) -> [Bool]? {
         state.withLock { state in
             // Remove the session while it is mutated, to avoid a copy. Its partition count does not change.
             guard var session = state.sessions.removeValue(forKey: id) else { return nil }
             defer { state.sessions[id] = session }
-            return session.noteResponse(responses, known: known)
+            return session.noteResponse(to: targets, data, exists: exists)
         }
     }
 }

@@ -10,9 +10,9 @@ struct FetchTarget: Sendable {
         var topicID: KafkaUUID
         var partition: Int32
 
-        static func == (one: Key, other: Key) -> Bool {
-            one.partition == other.partition && one.topicID == other.topicID && one.topic.hasSameBytes(as: other.topic)
-        }
+        static func == (one: Key, other: Key) -> Bool { one.partition == other.partition && one.hasSameTopic(as: other) }
+
+        func hasSameTopic(as other: Key) -> Bool { topicID == other.topicID && topic.hasSameBytes(as: other.topic) }
     }
 
     var key: Key

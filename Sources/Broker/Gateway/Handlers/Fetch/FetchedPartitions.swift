@@ -66,19 +66,22 @@ struct FetchedPartitions {
     // MARK: - Before a read
 
     /// Authorizes each partition and finds its Raft group.
+    /// - Parameter session: its partitions are indexed like ``targets``.
     mutating func locate(
         in metadata: MetadataImage, usesTopicIDs: Bool, session: FetchSession?, access: Access,
         findNearerReplicas: (PartitionRecord, MetadataImage) -> [NodeID]?
     ) {
-        var known: Set<FetchTarget.Key> = []
-        for partition in session?.partitions ?? [] where partition.wasKnown { known.insert(partition.target.key) }
-        groups = targets.map { target in
-            let topic = usesTopicIDs ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
+        var previous: (key: FetchTarget.Key, topic: TopicRecord?)?
+        groups = targets.enumerated().map { position, target in
+            if previous?.key.hasSameTopic(as: target.key) != true {
+                previous = (target.key, usesTopicIDs ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic])
+            }
+            let topic = previous?.topic
             if let name = usesTopicIDs ? topic?.name : target.key.topic, !access.allows(.read, on: .topic, name) {
                 return .failure(.topicAuthorizationFailed)
             }
             guard let topic else {
-                return .failure(usesTopicIDs && !known.contains(target.key) ? .unknownTopicId : .unknownTopicOrPartition)
+                return .failure(usesTopicIDs && session?.partitions[position].wasKnown != true ? .unknownTopicId : .unknownTopicOrPartition)
             }
             let index = Int(target.key.partition)
             guard topic.partitions.indices.contains(index) else { return .failure(.unknownTopicOrPartition) }
