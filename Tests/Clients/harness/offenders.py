@@ -223,9 +223,10 @@ def lines_about_group(log: str) -> list[str]:
 
 
 def is_named_once(lines: list[str]) -> bool:
-    """Whether there is one line for the offence. Connections that were closed for lack of memory have one of their own."""
+    """Whether there is one line for the offence. A denial by an ACL, and connections closed for lack of memory, each have one of their own."""
     closed = sum("share of limits.memory.bytes-max" in line for line in lines)
-    return bool(lines) and closed <= 1 and len(lines) - closed <= 1
+    denied = sum("is denied: no ACL allows" in line for line in lines)
+    return bool(lines) and max(closed, denied, len(lines) - closed - denied) <= 1
 
 
 def lines_about(log: str) -> list[str]:

@@ -40,19 +40,20 @@ struct FindCoordinatorHandler: RequestHandler {
             return .refused(response(of: [failure(message.key, code, code.message)], access.request.version))
         }
         return .without(access.withhold(from: &message.coordinatorKeys, .describe, on: type, name: \.self)) { answer, withheld in
-            answer.coordinators += withheld.map { failure($0, code, code.message) }
+            let denied = failures(withheld, code, code.message)
+            answer.coordinators = answer.coordinators.isEmpty ? denied : answer.coordinators + denied
         }
     }
 
     func handle(_ message: FindCoordinatorRequest, _ request: Request) {
         let keys = request.version >= 4 ? message.coordinatorKeys : [message.key]
         guard request.context.take(work: keys.count) else {
-            return Self.respond(keys.map { Self.failure($0, .policyViolation, ErrorCode.policyViolation.message) }, request)
+            return Self.respond(Self.failures(keys, .policyViolation, ErrorCode.policyViolation.message), request)
         }
         guard let placement = Self.placement(message.keyType, cluster.metadata) else {
             let (code, text) = refusal(message.keyType)
             request.context.refusedNames.count += keys.count
-            return Self.respond(keys.map { Self.failure($0, code, text) }, request)
+            return Self.respond(Self.failures(keys, code, text), request)
         }
         if let broker = cluster.singleBroker(for: request) {
             return Self.respond(keys.map { Self.found($0, broker.record.id, broker.endpoint) }, request)
@@ -107,6 +108,11 @@ struct FindCoordinatorHandler: RequestHandler {
             $0.errorCode = code
             $0.errorMessage = text
         }
+    }
+
+    /// Only the first 1,000 have the text, which would otherwise be most of a very large response.
+    private static func failures(_ keys: [String], _ code: ErrorCode, _ text: String?) -> [Coordinator] {
+        keys.indices.map { failure(keys[$0], code, $0 < 1000 ? text : nil) }
     }
 
     private static func respond(_ coordinators: [Coordinator], _ request: Request) {

@@ -51,7 +51,8 @@ struct ShareGroupDescribeHandler: RequestHandler {
     private func authorized(_ group: Group, includesOperations: Bool, for request: Request) -> Group {
         guard group.errorCode.isNone else { return group }
         let access = accessControl.access(of: request)
-        guard Set(group.members.flatMap(\.assignment.topicPartitions).map(\.topic)).allSatisfy({ access.shows(.topic, $0) }) else {
+        let topics = accessControl.isEnabled ? group.members.flatMap(\.assignment.topicPartitions) : []
+        guard Set(topics.map(\.topic)).allSatisfy({ access.shows(.topic, $0) }) else {
             return Self.failure(group.groupId, .topicAuthorizationFailed, "The group has topics that the client may not describe.")
         }
         var group = group
