@@ -8,8 +8,17 @@ import argparse
 import json
 import subprocess
 
-from harness.node import binary
+from harness import admin
+from harness.node import Node, binary
 from measurements.speed import running, settle
+
+WORK_MIN = {"martlet_segments": 2000, "martlet_scrub_passes_total": 1, "martlet_journal_erasures_total": 2}
+"""What these metrics must gain in the run with background work."""
+
+
+def work_done(node: Node) -> dict[str, float]:
+    values = dict(line.rsplit(" ", 1) for line in admin.ask(node, "/metrics")[1].splitlines() if line)
+    return {name: float(values[name]) for name in WORK_MIN if name in values}
 
 
 def measure(options: argparse.Namespace, is_busy: bool) -> dict[str, float]:
@@ -20,10 +29,14 @@ def measure(options: argparse.Namespace, is_busy: bool) -> dict[str, float]:
     quiet: dict[str, object] = {"limits.disk.erasure-max-ms": milliseconds * 100, "limits.scrub.bytes-per-second": 1}
     with running(options.server, options.nodes, 0, busy if is_busy else quiet) as cluster:
         settle(cluster)
+        before = work_done(cluster.nodes[0])
         command = [binary(), "bench", "latency", "--topic", "wide", "--partitions", "1000", "--bootstrap", cluster.address]
         command += ["--rate", str(options.rate), "--seconds", str(options.seconds)]
         latency: dict[str, float] = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)["latencyMs"]
-    print(json.dumps({"background_work": is_busy, "nodes": options.nodes, **latency}), flush=True)
+        work = {name: value - before[name] for name, value in work_done(cluster.nodes[0]).items()}
+    print(json.dumps({"background_work": is_busy, "nodes": options.nodes, **latency, **work}), flush=True)
+    if is_busy and (lacking := [name for name in work if work[name] < WORK_MIN[name]]):
+        raise SystemExit(f"too little background work happened, according to {', '.join(lacking)}: raise --seconds")
     return latency
 
 

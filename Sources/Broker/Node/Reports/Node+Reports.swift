@@ -40,6 +40,9 @@ extension Node {
 
     package var journalStatistics: JournalStatistics { journal.statistics }
 
+    /// The erasure rounds that the journal has completed.
+    package var journalErasures: Int { journal.erasure.rounds }
+
     /// Bytes that the journal has accepted and not yet synced.
     package var journalWaitingBytes: Int { journal.waitingBytes }
 

@@ -216,6 +216,8 @@ extension Metric {
         .histogram, "martlet_journal_sync_duration_seconds",
         help: "Time that the disk takes to sync the journal. Every write waits for this sync.")
     static let journalWritten = Metric(.counter, "martlet_journal_written_bytes_total", help: "Bytes written to the journal.")
+    static let journalErasures = Metric(
+        .counter, "martlet_journal_erasures_total", help: "Times that the journal has replaced all its files, to erase deleted records.")
     static let journalBytes = Metric(.gauge, "martlet_journal_bytes", help: "Bytes that the journal holds.")
     static let journalPending = Metric(
         .gauge, "martlet_journal_uncheckpointed_bytes", help: "Bytes of journal entries that a restart would have to replay.")
@@ -224,7 +226,7 @@ extension Metric {
 
     static let replication = [
         raftGroups, underReplicated, elections, termMax, commitDuration, followerLag, snapshotsComing, snapshotsInstalled,
-        snapshotBytesSent, scrubbedBytes, scrubPasses, damageFound, repairedSegments, journalSync, journalWritten,
+        snapshotBytesSent, scrubbedBytes, scrubPasses, damageFound, repairedSegments, journalSync, journalWritten, journalErasures,
         journalBytes, journalPending, slowDisk,
     ]
 

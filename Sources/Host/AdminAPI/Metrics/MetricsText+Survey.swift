@@ -265,6 +265,8 @@ extension MetricsText {
         add(journal.syncs)
         begin(.journalWritten)
         add(journal.bytesWritten)
+        begin(.journalErasures)
+        add(survey.node.journalErasures)
         begin(.journalBytes)
         add(journal.totalBytes)
         begin(.journalPending)
