@@ -144,13 +144,29 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", logging, bytes, deque,
+                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes,
+                deque,
+            ]),
+        module(
+            "Mirror",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway", bytes,
+                deque,
+            ]),
+        module(
+            "MirrorLinks",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
+                "ClusterMetadata",
+                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
             ]),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
-                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", bytes,
+                "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination",
+                bytes,
             ]),
         module(
             "ArchiveRestore",
@@ -187,15 +203,15 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", bytes, deque,
-                algorithms,
+                "SchemaRegistry", "Mirror", "MirrorLinks", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", logging, bytes, nioPosix, nioHTTP1, metrics,
+                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
+                metrics,
             ]),
         module(
             "Simulator",
@@ -285,6 +301,19 @@ let package = Package(
         tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
         tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
+        tests(
+            "MirrorLinksTests",
+            [
+                "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator",
+                "KafkaMessages",
+                "KafkaProtocol", "KafkaRecords", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
+            ]),
+        tests(
+            "MirrorTests",
+            [
+                "Mirror", "ClusterMetadata", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords", "Node",
+                "NodeFixtures", "RecordLog", "Simulator", "Storage", bytes,
+            ]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
         tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
         tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
@@ -357,7 +386,9 @@ let layers: KeyValuePairs<String, [String]> = [
         "ShareDelivery", "RecordLog", "ArchiveFormat", "Storage", "Coordination", "ClusterMetadata", "GroupAssignment", "GroupCoordinator",
         "TransactionCoordinator", "SchemaRegistry",
     ],
-    "Broker": ["ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "AdminHandlers", "Node", "ArchiveRestore"],
+    "Broker": [
+        "ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore",
+    ],
     "Simulation": ["Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
@@ -380,7 +411,7 @@ for (layer, modules) in layers {
 let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
-    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry",
+    "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

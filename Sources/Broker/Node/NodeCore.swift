@@ -1,6 +1,8 @@
 import ClusterMetadata
 package import Environment
 package import Gateway
+package import Mirror
+import MirrorLinks
 package import Replication
 package import Storage
 import TieredStorage
@@ -29,6 +31,11 @@ package final class NodeCore: CoreBody {
     private let steering: ReplicaSteering
     /// Nil until the node uses the schema registry, and on all cores but the home core. It runs on timers, and needs no turn.
     private(set) var registry: RegistryHost?
+    /// Nil until the cluster has a mirrored topic. It runs on timers too.
+    package private(set) var mirrors: MirrorHost?
+    private let mirrorRates: MirrorRates
+    /// Nil until the cluster has a link, and on all cores but the home core.
+    private var links: LinkHost?
 
     package var index: Int { context.index }
     package var replication: ReplicationCore { context.replication }
@@ -44,6 +51,7 @@ package final class NodeCore: CoreBody {
         let context = CoreContext(index, of: node)
         let isHome = context.isHome
         self.context = context
+        mirrorRates = node.mirrorRates
 
         opener = ReplicaOpener(context, history: node.history, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
@@ -135,6 +143,7 @@ package final class NodeCore: CoreBody {
                 ]),
         ])
 
+        engine.observeMirrorRoles { [unowned self] in startMirrors().roleChanged($0) }
         try metadata?.open()
         let image = node.metadataCheckpoint?.image ?? MetadataImage()
         replication.featureLevel = image.featureLevel
@@ -144,6 +153,7 @@ package final class NodeCore: CoreBody {
         engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
         loadRegistry(of: image)
+        if image.mirrors.hasLinks { startLinks()?.metadataChanged() }
     }
 
     package func turn(at now: Instant) -> Instant? {
@@ -161,7 +171,25 @@ package final class NodeCore: CoreBody {
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged { replication.featureLevel = image.featureLevel }
         services.metadataChanged(delta, image)
+        (delta.topicsMirrored.isEmpty ? mirrors : startMirrors())?.metadataChanged(delta)
+        if delta.linksChanged || !delta.topicsMirrored.isEmpty { startLinks()?.metadataChanged() }
         loadRegistry(of: image)
+    }
+
+    /// Nil if the node cannot connect to other clusters.
+    func startLinks() -> LinkHost? {
+        guard links == nil, context.isHome, let connector = context.configuration.sourceConnector else { return links }
+        links = LinkHost(gateway, connector: connector, problems: context.problems)
+        return links
+    }
+
+    private func startMirrors() -> MirrorHost {
+        if let mirrors { return mirrors }
+        let host = MirrorHost(
+            node: context.nodeID, gateway: gateway, engine: engine, connector: context.configuration.sourceConnector, rates: mirrorRates,
+            pacing: context.configuration.mirrorPacing, limits: context.limits)
+        mirrors = host
+        return host
     }
 
     func startRegistry() -> RegistryHost {

@@ -48,7 +48,7 @@ final class HangingTransactionAborter {
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
-        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark else { return }
+        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark, !partition.isMirror else { return }
         for (producer, epoch, number, offsets) in partition.producers.openTransactions {
             found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, number: number, offsets: offsets)
         }
@@ -65,8 +65,7 @@ final class HangingTransactionAborter {
             }
         }
         // No coordinator has assigned a higher id (see `ProducerIDBlock`). A caller of the engine that writes its own markers may use one.
-        let limit = max(metadata.nextProducerID, context.environment.clock.wallTime.milliseconds)
-        abortUnlisted(found.filter { $0.key.producerID < limit }, joinable: [], asking: shards.groups[...])
+        abortUnlisted(found.filter { $0.key.producerID < ProducerIDBlock.limit }, joinable: [], asking: shards.groups[...])
     }
 
     /// Asks one shard after the other. If one does not respond, nothing is aborted in this round.

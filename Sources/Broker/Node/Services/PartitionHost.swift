@@ -1,6 +1,7 @@
 import Algorithms
 import ClusterMetadata
 import Environment
+import Mirror
 import Gateway
 import Journal
 import KafkaProtocol
@@ -185,8 +186,10 @@ final class PartitionHost: CoreService {
         let directory = Self.directory(of: group)
         let journaled = opener.unopened.take(group)
         var settings = settings(of: topic, in: image)
-        // The Raft groups of a topic are numbered in the order of its partitions.
-        settings.place.partition = Int32(topic.partitions.partitioningIndex { $0.group >= group })
+        // The Raft groups of a topic are numbered in the order of its partitions, unless a mirror has replaced one.
+        let ordered = topic.partitions.partitioningIndex { $0.group >= group }
+        let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
+        settings.place.partition = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
         // The journal may then lack the first records of a live replica, or the removal of a deleted one.
         let hasLostHistory = history.loss(of: group) == .proven
         let opened: PartitionLog.Opened
@@ -231,7 +234,7 @@ final class PartitionHost: CoreService {
         let origin = ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))
         let replica = try opener.add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
-            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? .zero)
+            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? Term(UInt64(image.mirrors[topic.id].map(MirrorHost.firstEpoch) ?? 0)))
         partition.replica = replica
         selfRepair.segments.watch(partition)
         let first = LeaderChoice(context.replication).firstCandidate(among: record.replicas)
