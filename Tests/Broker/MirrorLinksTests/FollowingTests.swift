@@ -122,6 +122,21 @@ import Testing
         try pair.succeed(.fenceSource(link: "old", topics: [], isDryRun: false))
         try pair.run(for: .seconds(2))
         #expect(try pair.produce(1, on: pair.source) == -1 && pair.produce(1, on: pair.mirror) == 0)
+        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        try pair.link { $0.copiesAcls = true }
+        #expect(try pair.produce(1, on: pair.mirror) == 1)
+    }
+
+    @Test func aPromotedTopicKeepsTheAclsThatTheSourceDeletes() throws {
+        let pair = try withAuthorizer()
+        let rules = ["orders", "orders-2"].map { AccessRule(.allow, .all, on: ResourcePattern(.topic, $0), to: "User:*") }
+        try pair.create("orders-2", on: pair.source)
+        commit([.addRules(rules)], on: pair.source)
+        try pair.link { $0.copiesAcls = true }
+        try pair.succeed(.promotion(["orders"]))
+        commit([.removeRules(rules)], on: pair.source)
+        try pair.run(for: .seconds(2))
+        #expect(pair.mirror.image.acls.inOrder == [rules[0]])
     }
 
     @Test func onlyAnAdministratorChangesLinks() throws {
@@ -167,5 +182,54 @@ import Testing
             try pair.ask(InitProducerIdRequest.with { $0.transactionalId = nil }, version: 1, on: $0).producerId
         }
         #expect(abs(ids[0] - ids[1]) > 1 << 40 && ids.allSatisfy { (1 << 44..<1 << 53).contains($0) })
+    }
+
+    @Test func producerIDsFollowOnlyTheClockWhileARollbackIsPossible() throws {
+        let node = try NodeFixture(features: .first...FeatureLevel.mirrors.previous)
+        let request = InitProducerIdRequest.with { $0.transactionalId = nil }
+        let id = try node.ask(request, version: 1, on: node.connect(), as: InitProducerIdResponse.self).producerId
+        #expect(abs(id - node.environment.clock.wallTime.milliseconds) < 10_000)
+    }
+
+    @Test func aDryRunFailsWhileTheSourceDeniesRecordsOrOffsets() throws {
+        let pair = try withAuthorizer()
+        try pair.produce(1, on: pair.source)
+        try pair.commit(1, on: pair.source)
+        let rules = [
+            AccessRule(.allow, .all, on: ResourcePattern(.topic, "orders"), to: "User:*"),
+            AccessRule(.deny, .read, on: ResourcePattern(.topic, "orders"), to: "User:*"),
+            AccessRule(.deny, .all, on: ResourcePattern(.group, "g"), to: "User:*"),
+        ]
+        commit([.addRules(rules)], on: pair.source)
+        try pair.link()
+        let findings = try pair.perform(.promotion { $0.isDryRun = true }).findings
+        #expect(findings.filter { $0.severity == .blocker }.map(\.code) == ["copy-not-started", "group-not-copied"])
+    }
+
+    @Test func aCommandThatDoesLessThanAskedSaysSo() throws {
+        let pair = try withAuthorizer()
+        commit([.addRules([AccessRule(.deny, .all, on: .cluster, to: "User:*")])], on: pair.source)
+        var (settings, changes) = (LinkedPair.settings, LinkUpdate())
+        (settings.topics, settings.copiesAcls) = (["orders", "typo"], true)
+        let created = try pair.perform(.create(link: "old", settings: settings, isDryRun: false))
+        #expect(created.code == .policyViolation)
+        #expect(created.findings.map(\.code) == ["acls-not-copied", "cluster-denied", "no-topics"])
+        (changes.topics, changes.copiesAcls) = (["orders", "t"], false)
+        let updated = try pair.perform(.update(link: "old", changes: changes))
+        #expect(updated.code == .policyViolation && updated.findings.first?.code == "topic-exists")
+        #expect(try pair.perform(.recopy(link: "old", topics: ["typo"], isDryRun: false)).code == .unknownTopicOrPartition)
+        #expect(try pair.succeed(.moveGroups(link: "old", groups: ["typo"])).findings.first?.code == "group-unknown")
+    }
+
+    @Test func aLinkTakesNoTopicsNameDuringARestore() throws {
+        let pair = try LinkedPair()
+        try pair.link()
+        var image = pair.mirror.image
+        let topic = SourceTopic(name: "orders-2", id: KafkaUUID(high: 7, low: 7), partitionCount: 1, settings: [])
+        let plan = TopicPlan(link: "old", node: NodeID(1))
+        #expect(!plan.decide([topic], in: image).commands.isEmpty)
+        let restore = ConfigUpdate(name: "archive.restore", value: "\(PendingRestore(id: 1, archiveID: "a", isReadOnly: false))")
+        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [restore]))
+        #expect(plan.decide([topic], in: image).commands.isEmpty)
     }
 }

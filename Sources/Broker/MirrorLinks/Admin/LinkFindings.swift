@@ -73,6 +73,15 @@ struct LinkFindings {
         }
     }
 
+    /// A topic's validation follows the source, but its schemas do not.
+    func missingSchemas(in image: MetadataImage, _ severity: MirrorFinding.Severity) -> [MirrorFinding] {
+        guard image.topics[RegistryTopic.name] == nil else { return [] }
+        let names = following.filter { SchemaValidation($0.record.configs) != nil }.map(\.name)
+        let text = "this cluster has no schemas, so schema validation rejects the writes to \(Phrase.list(names))"
+        let remedy = "Run `martlet schemas import --from URL`, or turn the validation off: on the source, or here once promoted"
+        return names.isEmpty ? [] : [MirrorFinding(severity, "schemas-missing", text, remedy: remedy)]
+    }
+
     static func saved(_ place: String) -> MirrorFinding {
         MirrorFinding(.warning, "records-saved", "records that only one cluster had are saved and discarded: \(place)")
     }
@@ -120,6 +129,9 @@ struct LinkFindings {
         ) {
             $0.stage != .stopped && $0.lag > 0 && $0.lagMilliseconds > drainMax.milliseconds
         }
+        add(.blocker, "copy-not-started", "the copy has not started in", "Check the source, and the ACLs of the link's user there") {
+            $0.stage != .stopped && $0.trouble != nil && ($0.stage == .starting || $0.sourceEnd < 0)
+        }
         let stop = "Stop transactional applications before the promotion, and start them on this cluster after it"
         add(.blocker, "open-transaction", "transactions are open in", stop) { $0.openTransactions > 0 }
         add(.warning, "transactional-producer", "transactional producers have written to", stop) { $0.transactionalProducers > 0 }
@@ -130,7 +142,10 @@ struct LinkFindings {
         let names = Set(following.map(\.name))
         for group in groups.groups where group.topics.isEmpty || !names.isDisjoint(with: group.topics) {
             guard group.state == .onSource || !group.sourceMembers.isEmpty else {
-                findings += finding(about: group).map { [$0] } ?? []
+                guard var found = finding(about: group) else { continue }
+                // A group that cannot be read may still run on the source.
+                if group.hasFailed, group.state != .moved, clients == .blocker { found.severity = .blocker }
+                findings.append(found)
                 continue
             }
             let members = group.sourceMembers.isEmpty ? "" : " (\(Phrase.list(group.sourceMembers)))"
