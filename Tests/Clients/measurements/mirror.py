@@ -41,7 +41,7 @@ def backlog(link: Link, scale: float) -> None:
         wires = connect(link.target, stack)
 
         def copied() -> int:
-            return sum(max(0, *(wire.list_offset(topic, partition, -1)[2] for wire in wires)) for partition in range(PARTITIONS))
+            return sum(max(0, *(wire.fetch(topic, partition, records, max_wait_ms=0)[1] for wire in wires)) for partition in range(PARTITIONS))
 
         created, creation = time.monotonic(), pool.submit(link.create)
         first, began = until("the copy begins", copied, pause=0.02), time.monotonic()

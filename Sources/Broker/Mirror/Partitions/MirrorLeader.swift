@@ -66,7 +66,12 @@ final class MirrorLeader: MirrorLeading {
 
     var sourceEnd: Int64? { partition.sourceEnd }
 
-    var forwardedEnd: Int64 { copier.isFollowing ? forwarder.forwardedEnd : 0 }
+    func expectedEnd(committedOnly: Bool) -> Int64 {
+        guard let (end, stableEnd) = copier.sourceEnds else { return 0 }
+        return committedOnly && stableEnd < end ? stableEnd : max(end, forwarder.forwardedEnd)
+    }
+
+    var isCatchingUp: Bool { copier.isCatchingUp }
 
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 

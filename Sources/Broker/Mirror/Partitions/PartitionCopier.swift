@@ -36,6 +36,7 @@ final class PartitionCopier {
     private var behindSince: Instant?
     /// The source's offsets, from the last response of this attempt.
     private var sourceOffsets: (start: Int64, end: Int64)?
+    private var sourceStableEnd: Int64 = 0
     private var isConfirmedByFetcher = false
     private var samples = LagSamples(completeAt: 0)
     private(set) var copiedBytes: Int64 = 0
@@ -50,6 +51,11 @@ final class PartitionCopier {
 
     /// Whether the source's current leader has the mirror's history, and serves the records after it.
     var isFollowing: Bool { attempt == partition.attempt && sourceOffsets != nil }
+
+    /// The source's high watermark and last stable offset; nil unless the copy is following.
+    var sourceEnds: (end: Int64, stableEnd: Int64)? { isFollowing ? sourceOffsets.map { ($0.end, sourceStableEnd) } : nil }
+
+    var isCatchingUp: Bool { fetcher?.isLive != true && (sourceEnds?.end ?? 0) > log.endOffset }
 
     /// The log has everything that the source had at this wall time.
     var completeAt: Int64 {
@@ -221,6 +227,7 @@ final class PartitionCopier {
         if data.errorCode == .offsetOutOfRange { return explainOutOfRange() }
         guard data.errorCode.isNone else { return fail(SourceFailure(data.errorCode, to: .fetch).description) }
         partition.noteSourceEnd(data.highWatermark)
+        sourceStableEnd = data.lastStableOffset >= 0 ? data.lastStableOffset : data.highWatermark
         let (records, offsets) = (data.records?.buffer ?? ByteBuffer(), (data.logStartOffset, data.highWatermark))
         guard MirroredBatches.isMessageSet(records) else { return accept(.success(records), offsets, sentAt: sentAt) }
         join(nil)

@@ -61,9 +61,9 @@ struct OffsetLookup {
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
-            var end = partition.readableEnd(committedOnly: query.committedOnly)
-            // Kafka Connect and Streams read up to this offset, and expect to find the records that they have written.
-            if let mirror = partition.leadership?.mirror, end == partition.highWatermark { end = max(end, mirror.forwardedEnd) }
+            // Kafka Connect and Streams restore their state up to this offset, so a mirror's lag must not lower it.
+            let expected = partition.leadership?.mirror?.expectedEnd(committedOnly: query.committedOnly) ?? 0
+            let end = max(partition.readableEnd(committedOnly: query.committedOnly), expected)
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
         case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
@@ -94,6 +94,7 @@ struct OffsetLookup {
         guard partition.role.servesConsumers else { return done(.failure(.notLeader(leader: partition.leader))) }
         switch found {
         case .success where log.startOffset != localStart: resolve(query, done)
+        case .success(nil) where partition.leadership?.mirror?.isCatchingUp == true: done(.failure(.endUnknown))
         case .success(nil): done(.success(.nothing))
         case .success(let record?) where record.offset >= partition.readableEnd(committedOnly: query.committedOnly):
             done(.success(.nothing))
