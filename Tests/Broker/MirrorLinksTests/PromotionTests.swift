@@ -147,6 +147,14 @@ import Testing
         try pair.commit(12, on: mirror)
         try pair.succeed(.revert(link: "old", cancels: false, isDryRun: false))
         try pair.run { try source.end == 13 && pair.offset(on: source) == 12 }
+
+        func stalls() throws -> [String] { try pair.status.findings.filter { $0.code == "partition-stalled" }.map(\.text) }
+        try pair.produce(1, on: source)
+        try pair.run(for: .seconds(5))
+        #expect(try stalls().isEmpty)
+        try pair.produce(1, on: mirror)
+        #expect(try stalls().first?.hasPrefix("the source lacks orders-0 from offset 13") == true)
+        try pair.run { mirror.problems.contains(.mirrorStalled) }
     }
 
     @Test func aTopicWhoseValidationWouldRejectEveryWriteIsPromotedOnlyByForce() throws {
@@ -157,5 +165,29 @@ import Testing
         #expect(mirror.image.topics["orders-2"]?.configs == configs)
         let forced = try pair.succeed(.promotion { $0.isForced = true })
         #expect(forced.findings.map(\.code).contains("schemas-missing"))
+    }
+
+    @Test func aPauseIsTimedFromItsStartAndARestartDoesNotRenewIt() throws {
+        var topic = try #require(LinkedTopic.all(of: "old", in: mirror.image).first)
+        topic.state = topic.state.entering(.draining)
+        let (start, limit) = (Instant.origin, Duration.seconds(4))
+        let later: Instant = start + Duration.seconds(2)
+        var (follower, restarted) = (PauseClock(), PauseClock())
+        follower.observe([], at: start, drainMax: limit)
+        for now in [start, later] { follower.observe([topic], at: now, drainMax: limit) }
+        restarted.observe([topic], at: later, drainMax: limit)
+        #expect(follower.age(of: topic, at: later) == .seconds(2))
+        #expect(restarted.age(of: topic, at: later) == .seconds(3))
+        topic.state = topic.state.entering(.draining)
+        restarted.observe([topic], at: later, drainMax: limit)
+        #expect(restarted.age(of: topic, at: later) == .zero)
+    }
+
+    @Test func aFreshCopyLeavesRoomForLaterElectionsOfTheDiscardedPartition() throws {
+        var (image, report) = (mirror.image, PartitionProgress())
+        let topic = try #require(LinkedTopic.all(of: "old", in: image).first)
+        (report.stage, report.leaderEpoch) = (.stopped, 50)
+        for change in PhaseRules.recopy(topic, [report], in: image) { image.replay(.mirror(change)) }
+        #expect(image.mirrors[topic.record.id]?.epochMin == 150)
     }
 }

@@ -47,7 +47,7 @@ import Testing
         #expect(read.logStartOffset == 101 && read.lastStableOffset == source.end - 2)
         #expect(read.abortedTransactions?.map(\.firstOffset) == [1 << 33])
         #expect(try mirror.end(ofEpoch: 2).endOffset == 1 << 33)
-        #expect(try mirror.end(ofEpoch: 7).endOffset == source.end)
+        #expect(try mirror.end(ofEpoch: 7).endOffset == .max)
     }
 
     @Test func theLeaderEpochStaysAboveTheSources() throws {
@@ -74,7 +74,7 @@ import Testing
         #expect(try mirror.report.lag == 100)
         #expect(try mirror.fetch(from: 105).errorCode == .none)
         #expect(try mirror.end(ofEpoch: 40).endOffset >= 100)
-        #expect(try mirror.end(ofEpoch: 41).endOffset == 110)
+        #expect(try mirror.end(ofEpoch: 41).endOffset == .max)
     }
 
     @Test func theCopyKeepsToItsRate() throws {
@@ -227,5 +227,20 @@ import Testing
         try mirror.run(for: .seconds(3))
         #expect(try mirror.report.endOffset == (hasOutage ? 1 : 10))
         #expect(try (mirror.report.trouble?.contains("tombstones") == true) == hasOutage)
+    }
+
+    @Test(arguments: [false, true]) func aSourceThatHidesItsEpochIsCheckedWhenItsBatchesHaveANewOne(losesRecord: Bool) throws {
+        for _ in 0..<2 { try source.append(batch()) }
+        source.epoch = -1
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(2))
+        if losesRecord { source.log.removeLast() }
+        source.elect(epoch: 41)
+        for _ in 0..<2 { try source.append(batch()) }
+        source.epoch = -1
+        try mirror.run(for: .seconds(1))
+        let report = try mirror.report
+        #expect(report.endOffset == (losesRecord ? 2 : 4))
+        #expect((report.divergedAt == 1) == losesRecord)
     }
 }

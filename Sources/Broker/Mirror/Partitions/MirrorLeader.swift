@@ -133,6 +133,9 @@ final class MirrorLeader: MirrorLeading {
             return enter(phase)
         }
         forwarder.isOpen = phase == .copying
+        if forwarder.isIdle, partition.now >= forwarder.settlesAt, let end = partition.sourceEnd, log.nextOffset >= end {
+            partition.directWrites.expectNothing()
+        }
         if let offset = progress.divergedAt, progress.savedFile == nil {
             divergent = divergent ?? DivergentRecords(partition, from: offset)
             divergent?.advance(progress)
@@ -252,6 +255,8 @@ final class MirrorLeader: MirrorLeading {
         guard let progress else { return .starting }
         // It is not known yet whether the source has the partition's own records.
         if progress.isDemoted, progress.firstOffset == log.endOffset, !copier.isFollowing { return .starting }
+        // Until it has caught up once, any compaction gap may hide a tombstone.
+        if progress.isDemoted, progress.phase == .copying, progress.completeAt == 0, log.tombstoneMilliseconds != nil { return .starting }
         guard progress.phase == .draining else { return .copying }
         guard let endQuery, endQuery.version == progress.version, let end = endQuery.end, copier.isFollowing else { return .draining }
         return log.endOffset >= end && log.openTransactions.isEmpty ? .drained : .draining
@@ -285,6 +290,7 @@ final class MirrorLeader: MirrorLeading {
     }
 
     private func describeCopy(_ progress: MirrorProgress?, in report: inout MirroredPartitionReport) {
+        for (id, seenAt) in partition.directWrites.recent { report.directProducers[id] = partition.now - seenAt }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
         (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)

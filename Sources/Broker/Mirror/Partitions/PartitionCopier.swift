@@ -28,6 +28,8 @@ final class PartitionCopier {
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
     /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
     private var overlap: RecordBatchHeader?
+    /// The last new epoch that has caused a check, if the source hides its current one.
+    private var checkedEpoch: Int32 = -1
     /// Fetched batches that are not proposed yet.
     private var pending = Deque<RecordBatch>()
     private var pendingBytes = 0
@@ -250,6 +252,14 @@ final class PartitionCopier {
         } catch {
             return fail("the source's records from offset \(cursor.offset) on are invalid: \(error)")
         }
+        // A single-address listener does not fail a fetch after an election, so only the batches show that the log may have changed.
+        if partition.source?.epoch == -1, progress != nil, let epoch = batches.first?.header.partitionLeaderEpoch,
+            epoch > cursor.epoch, epoch > checkedEpoch
+        {
+            checkedEpoch = epoch
+            reset()
+            return partition.wake()
+        }
         if let own = overlap {
             guard let theirs = batches.first?.header else { return }
             if theirs.baseOffset < own.nextOffset {
@@ -262,6 +272,7 @@ final class PartitionCopier {
         }
         sampleIdleTime()
         for batch in batches { guard enqueue(batch) else { return } }
+        partition.directWrites.noteSourceEnd(offsets.end, resumes: sourceOffsets == nil, at: partition.now)
         (sourceOffsets, isConfirmedByFetcher) = (offsets, true)
         samples.note(sourceEnd: offsets.end, at: sentAt)
         if pending.isEmpty { partition.succeed() }
@@ -328,6 +339,7 @@ final class PartitionCopier {
             (pendingBytes, blockedSince) = (pendingBytes - batch.header.sizeInBytes, nil)
             host.countBuffered(-batch.header.sizeInBytes)
             copiedBytes += Int64(batch.header.sizeInBytes)
+            partition.directWrites.noteCopied(batch.header, at: partition.now)
             partition.succeed()
         }
         if let start = sourceOffsets?.start { log.followLogStart(start) }

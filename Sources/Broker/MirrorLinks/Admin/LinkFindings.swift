@@ -5,6 +5,10 @@ import PeerCalls
 
 /// Words the state of a link for operators. Status, dry runs and health problems share these sentences.
 struct LinkFindings {
+    static let producerOnSource = "producer-on-source"
+    /// A producer that writes rarely is mentioned for this long.
+    private static let directWriteAgeMax = Duration.seconds(600)
+
     let link: String
     var topics: [LinkedTopic] = []
     var progress = LinkProgress()
@@ -29,11 +33,17 @@ struct LinkFindings {
     var troubles: [MirrorFinding] {
         // A source that is switched off after the promotion harms nothing.
         let troubled = progress.named(topics.filter { !$0.state.phase.acceptsWrites || $0.state.phase == .writingBack })
-        return Dictionary(grouping: troubled.filter { $0.report.trouble != nil }) { $0.report.trouble ?? "" }.map { reason, partitions in
+        let causes = troubled.filter { $0.report.trouble != nil && !$0.report.hasGoneBack }
+        return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
             let names = Phrase.list(partitions.map(\.name))
             if partitions[0].report.stage == .stopped {
                 let remedy = "Copy it afresh with `martlet mirror recopy \(link)`, or keep it with `martlet mirror promote \(link) --force`"
                 return MirrorFinding(.blocker, "partition-stopped", "the copy of \(names) has stopped: \(reason)", remedy: remedy)
+            }
+            if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
+                let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
+                let remedy = "Stop the producers here, and start that copy at these offsets"
+                return MirrorFinding(.warning, "partition-stalled", "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
             }
             let remedy = "Check the source, and the ACLs of the link's user there"
             return MirrorFinding(.warning, "partition-stalled", "no progress in \(names): \(reason)", remedy: remedy)
@@ -110,6 +120,16 @@ struct LinkFindings {
         }
     }
 
+    /// A consumer uses one cluster, so these groups lose some of their topics when they move.
+    func partlyMirrored(_ groups: [LinkGroupStatus]) -> [MirrorFinding] {
+        let names = Set(following.map(\.name))
+        let remedy = "If it still needs them, add them with `martlet mirror update \(link) --topics`"
+        return groups.filter { !$0.unmirroredTopics.isEmpty && !names.isDisjoint(with: $0.topics) }.map { group -> MirrorFinding in
+            let text = "group \(group.name) also reads topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
+            return MirrorFinding(.warning, "group-partly-mirrored", text, remedy: remedy)
+        }
+    }
+
     // MARK: - Promotion
 
     /// What would go wrong in a planned promotion of the topics.
@@ -154,6 +174,38 @@ struct LinkFindings {
             let remedy =
                 clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
             findings.append(MirrorFinding(clients, "group-on-source", text, remedy: remedy))
+        }
+        return findings
+    }
+
+    /// The producers whose records would stay on the source after a promotion.
+    /// - Parameter quiet: a producer that has not written for this long counts as stopped, and gets only a note.
+    func directProducers(_ severity: MirrorFinding.Severity, quiet: Duration) -> [MirrorFinding] {
+        var (running, silent) = ([String](), [String]())
+        for topic in following {
+            var ages: [Int64: Int64] = [:]
+            for case let report? in progress.of(topic) {
+                for write in report.directWrites { ages[write.producerID] = min(ages[write.producerID] ?? .max, write.ageMilliseconds) }
+            }
+            for (id, age) in ages.sorted(by: { $0.key < $1.key }) {
+                let producer = id < 0 ? "a producer without idempotence" : "producer \(id)"
+                let text = "\(producer) in \(topic.name) (\(age / 1000) s ago)"
+                if age < quiet.milliseconds {
+                    running.append(text)
+                } else if age < Self.directWriteAgeMax.milliseconds {
+                    silent.append(text)
+                }
+            }
+        }
+        var findings: [MirrorFinding] = []
+        if !running.isEmpty {
+            let text = "producers still write to the source, and their later records would stay there: \(Phrase.list(running))"
+            let rest = severity == .blocker ? ", or add --ignore-clients. They count as stopped after \(quiet.milliseconds) ms" : ""
+            findings.append(MirrorFinding(severity, Self.producerOnSource, text, remedy: "Point them at this cluster\(rest)"))
+        }
+        if !silent.isEmpty {
+            let text = "producers have recently written to the source: \(Phrase.list(silent))"
+            findings.append(MirrorFinding(.note, "producer-was-on-source", text, remedy: "Check that they have moved or stopped"))
         }
         return findings
     }

@@ -23,6 +23,7 @@ extension LinkStatus {
                     words.leaderless, words.troubles, session.phases.findings, words.lateWrites, forced.losses, words.history,
                     groups.groups.compactMap(words.finding(about:)), session.topics.findings, session.access.findings,
                 ].joined()
+                status.findings += words.partlyMirrored(groups.groups)
                 status.findings += words.missingSchemas(in: source.context.image, .warning)
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.note, "topics-pending", "still creating \(Phrase.list(session.topics.backlog))"))
@@ -71,7 +72,7 @@ extension LinkPartitionStatus {
         if !phase.followsSource, phase != .writingBack { (lagRecords, lagMilliseconds) = (0, 0) }
         guard let report else { return }
         (endOffset, sourceEndOffset, promotionOffset) = (report.end, report.sourceEnd, report.promotionOffset ?? -1)
-        problem = report.trouble ?? ""
+        problem = report.hasGoneBack ? "" : report.trouble ?? ""
         if phase.followsSource, report.sourceEnd >= 0, report.stage != .starting {
             (lagRecords, lagMilliseconds) = (report.lag, report.lagMilliseconds)
         } else if phase == .writingBack, let written = report.writtenBackOffset {
@@ -107,6 +108,17 @@ extension PartitionProgress {
             TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         (aborted, lastCommits) = (report.aborted.map(trace), report.lastCommits.map(trace))
+        for (id, age) in report.directProducers.sorted(by: { $0.key < $1.key }) {
+            var write = DirectWrite()
+            (write.producerID, write.ageMilliseconds) = (id, age.milliseconds)
+            directWrites.append(write)
+        }
+    }
+
+    /// Whether the source had all records when producers started on it again.
+    var hasGoneBack: Bool {
+        guard let trouble, writtenBackOffset == end else { return false }
+        return trouble.hasPrefix(MirroredPartitionReport.writeBackStop + MirroredPartitionReport.otherProducer)
     }
 
     /// The part of the original report that shows torn transactions.
