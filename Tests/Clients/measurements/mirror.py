@@ -6,6 +6,7 @@ The source is a second cluster of three nodes, or MARTLET_MIRROR_SOURCE. A scale
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import json
 import pathlib
 import statistics
@@ -33,22 +34,26 @@ def connect(site: Site, stack: contextlib.ExitStack) -> list[Wire]:
 
 
 def backlog(link: Link, scale: float) -> None:
-    """The time runs from the first copied record, as the benchmark's leaves out the creation of its topic."""
+    """The time runs from the creation of the mirrored topic to the last record that a consumer can fetch."""
     records, topic = int(10_000_000 * scale), link.source.create(link.name, PARTITIONS)
     bench(link.source, topic, records)
+    ends = {partition["partition"]: partition["logEnd"] for partition in link.source.describe(topic)["partitions"] if partition["logEnd"]}
     produced = bench(link.target, "direct", records)["recordsPerSecond"]
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
         wires = connect(link.target, stack)
 
-        def copied() -> int:
-            return sum(max(0, *(wire.list_offset(topic, partition, -1)[2] for wire in wires)) for partition in range(PARTITIONS))
+        # ListOffsets would not do, because a mirror returns the source's end.
+        def has(partition: int, offset: int) -> bool:
+            return any(wire.fetch(topic, partition, offset, max_bytes=1, max_wait_ms=0)[2] for wire in wires)
 
         created, creation = time.monotonic(), pool.submit(link.create)
-        first, began = until("the copy begins", copied, pause=0.02), time.monotonic()
-        until("the copy ends", lambda: copied() == records, timeout=600)
+        until("the topic exists", lambda: wires[0].metadata([topic])["topics"][0]["partitions"], pause=0.005)
+        began = time.monotonic()
+        for partition, end in ends.items():
+            until("the copy ends", functools.partial(has, partition, end - 1), timeout=600, pause=0.02)
         ended = time.monotonic()
         creation.result()
-    rate = (records - first) / (ended - began)
+    rate = records / (ended - began)
     report("backlog", copied_per_second=rate, produced_per_second=produced, ratio=rate / produced, ratio_with_creation=records / (ended - created) / produced)
 
 
