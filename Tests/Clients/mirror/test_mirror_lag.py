@@ -3,12 +3,16 @@
 import time
 from collections.abc import Callable
 
+import pytest
+
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node
 from harness.wire import Wire
 
 RECORDS = 100_000
 LEADER_NOT_AVAILABLE = 5
+
+pytestmark = pytest.mark.sleeps
 
 
 def test_offset_lookups_do_not_take_the_copied_part_for_the_whole(new_node: Callable[..., Node]) -> None:
