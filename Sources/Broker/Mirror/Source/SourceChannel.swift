@@ -61,7 +61,7 @@ package final class SourceChannel {
     package var openCount: Int { requests.count }
 
     /// Sends a request in the highest of `versions` that the broker supports.
-    /// - Parameter timeout: counts from now, so it includes connecting and the earlier requests.
+    /// - Parameter timeout: includes connecting and the earlier requests, but not the back-off.
     package func send<Message: RequestMessage>(
         _ request: Message, versions: ClosedRange<Int16> = Message.versions, timeout: Duration? = nil,
         done: @escaping (Result<Message.Response, SourceFailure>) -> Void
@@ -80,7 +80,8 @@ package final class SourceChannel {
             return
         }
         let timeout = timeout ?? options.requestTimeout
-        let deadline = setTimer(at: runtime.now + timeout) { $0.timeOut("\(Message.apiKey)", after: timeout) }
+        // If the back-off counted, it could leave a slow source too little time in every attempt.
+        let deadline = setTimer(at: max(runtime.now, reconnectAt) + timeout) { $0.timeOut("\(Message.apiKey)", after: timeout) }
         var version: Int16 = 0
         requests.append(
             Request(
@@ -180,7 +181,6 @@ package final class SourceChannel {
     }
 
     private func timeOut(_ subject: String, after timeout: Duration) {
-        if case .backingOff = state, let lastFailure { return drop(lastFailure, next: .idle) }
         fail(SourceFailure(.timedOut, "\(address) did not respond to \(subject) within \(timeout.milliseconds) ms"))
     }
 

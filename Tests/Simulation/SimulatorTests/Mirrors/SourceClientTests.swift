@@ -72,7 +72,8 @@ import Testing
         for seconds in [1, 9] { channel.send(MetadataRequest(), timeout: .seconds(seconds), done: record) }
         try negotiate()
         pass(.seconds(1))
-        channel.send(MetadataRequest(), done: record)
+        // The back-off does not use up this timeout.
+        channel.send(MetadataRequest(), timeout: .milliseconds(10), done: record)
         pass(.milliseconds(49))
         #expect(dialed == ["a"])
         pass(.milliseconds(1))
