@@ -49,7 +49,8 @@ package struct MirroredGroupStore {
     package func coordinates(_ group: String) -> Bool { placement.map { terms[$0.group(for: group)] != nil } ?? false }
 
     /// Without offsets, it confirms that this node still leads, and that what it has read is committed.
-    package func store(_ offsets: [GroupPartition: CopiedOffset], of group: String, isShareGroup: Bool, done: @escaping (ErrorCode) -> Void) {
+    package func store(_ offsets: [GroupPartition: CopiedOffset], of group: String, isShareGroup: Bool, done: @escaping (ErrorCode) -> Void)
+    {
         guard let id = placement?.group(for: group), let term = terms[id] else { return done(.notCoordinator) }
         on(id) { (shard, done: @escaping (ErrorCode) -> Void) in
             guard let shard, shard.replica.term == term else { return done(.notCoordinator) }

@@ -47,7 +47,8 @@ extension Route {
         // The members and offsets of share groups
         Route {
             AlterShareGroupOffsetsHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates, gate: $0.groupGate)
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates,
+                gate: $0.groupGate)
         },
         Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
         Route {
@@ -85,9 +86,15 @@ extension Route {
             ListGroupsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, workers: $0.workers)
         },
-        Route { OffsetCommitHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
+        Route {
+            OffsetCommitHandler(
+                cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate)
+        },
         Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
-        Route { OffsetFetchHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupGate) },
+        Route {
+            OffsetFetchHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupGate)
+        },
         Route { SyncGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
 
         // Transactions

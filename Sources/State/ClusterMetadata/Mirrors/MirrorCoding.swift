@@ -120,7 +120,8 @@ extension EntryReader {
 
     mutating func mirrors() throws(EntryCodingError) -> MirrorTable {
         var contents = MirrorTable.Contents()
-        for (link, ledger) in try list({ (reader: inout EntryReader) throws(EntryCodingError) in (try reader.link(), try reader.ledger()) }) {
+        for (link, ledger) in try list({ (reader: inout EntryReader) throws(EntryCodingError) in (try reader.link(), try reader.ledger()) })
+        {
             (contents.links[link.name], contents.ledgers[link.name]) = (link, ledger)
         }
         for (id, state) in try mirroredTopics() { contents.topics[id] = state }

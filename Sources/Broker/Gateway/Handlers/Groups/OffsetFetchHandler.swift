@@ -63,20 +63,20 @@ struct OffsetFetchHandler: RequestHandler {
             }
             let named = group
             func fetch() {
-            coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
-                groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
-            } done: { result in
-                var response: Group
-                switch result {
-                case .success(let group): response = group
-                case .failure(let error): response = Self.failure(named, Self.code(for: error, of: named.groupId, request), version)
+                coordinatorClient.onGroup(group.groupId, for: request) { groups, reply, decision in
+                    groups.offsets.fetch(named, version: version, requireStable: isStable, reply: reply, &decision)
+                } done: { result in
+                    var response: Group
+                    switch result {
+                    case .success(let group): response = group
+                    case .failure(let error): response = Self.failure(named, Self.code(for: error, of: named.groupId, request), version)
+                    }
+                    if named.topics == nil { response.topics.removeAll { !access.shows(.topic, $0.name) } }
+                    // Omit deleted topics, which have no id to report.
+                    if version >= 10 { response.topics = response.topics.compactMap { Self.identified($0, metadata) } }
+                    if response.errorCode.isNone { response.topics += refused }
+                    done(response)
                 }
-                if named.topics == nil { response.topics.removeAll { !access.shows(.topic, $0.name) } }
-                // Omit deleted topics, which have no id to report.
-                if version >= 10 { response.topics = response.topics.compactMap { Self.identified($0, metadata) } }
-                if response.errorCode.isNone { response.topics += refused }
-                done(response)
-            }
             }
             guard gate.isActive, let topics = named.topics else { return fetch() }
             gate.pass(request, of: named.groupId, reading: topics.map(\.name), moves: false) { passes in
