@@ -44,6 +44,9 @@ struct RevertMirror: AsyncParsableCommand {
         discussion: """
             Copies the offsets of the groups that have moved back to the source. The new records of promoted topics are written back too, \
             at the same offsets, until the first transaction or compaction gap.
+
+            EXAMPLES
+              martlet mirror revert old --execute
             """)
 
     @Argument(help: "The link.") var link: String
@@ -96,6 +99,9 @@ struct MoveMirrorGroup: AsyncParsableCommand {
         discussion: """
             A group moves by itself when its last member has left the source. Use this command if that cannot be confirmed. The group \
             starts at the offsets that were copied so far, so it may repeat records.
+
+            EXAMPLES
+              martlet mirror move-group old billing
             """)
 
     @Argument(help: "The link.") var link: String
@@ -114,6 +120,9 @@ struct RecopyMirror: AsyncParsableCommand {
         discussion: """
             A partition stops if the source was truncated, or if records expired there unread. This command also mirrors a \
             topic again that was deleted here.
+
+            EXAMPLES
+              martlet mirror recopy old --topics orders --execute
             """)
 
     @Argument(help: "The link.") var link: String
@@ -133,6 +142,9 @@ struct FenceMirrorSource: AsyncParsableCommand {
         discussion: """
             Creates ACLs on the source, so that a forgotten producer fails instead of writing records that nobody reads. The source needs \
             an authorizer, and the link's user needs Alter on that cluster.
+
+            EXAMPLES
+              martlet mirror fence old --execute
             """)
 
     @Argument(help: "The link.") var link: String
@@ -152,6 +164,9 @@ struct DeleteMirror: AsyncParsableCommand {
         commandName: "delete", abstract: "Delete a link and its credentials.",
         discussion: """
             Promoted topics stay. Nothing is deleted on the source.
+
+            EXAMPLES
+              martlet mirror delete old --execute
             """)
 
     @Argument(help: "The link.") var link: String

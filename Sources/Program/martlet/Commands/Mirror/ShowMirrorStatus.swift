@@ -7,7 +7,12 @@ import PeerCalls
 struct ShowMirrorStatus: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show the lag, where each group runs, and what is not copied.",
-        discussion: "Exits with status 1 if a link has a blocker, such as a stopped partition. In JSON, a number that is not known is -1.",
+        discussion: """
+            Exits with status 1 if a link has a blocker, such as a stopped partition. In JSON, a number that is not known is -1.
+
+            EXAMPLES
+              martlet mirror status old --partitions
+            """,
         aliases: ["list", "describe"])
 
     @Argument(help: "The link. Default: all.") var link: String?
