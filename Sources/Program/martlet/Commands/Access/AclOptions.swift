@@ -31,9 +31,10 @@ struct ResourceOptions: ParsableArguments {
 struct AclOptions: ParsableArguments {
     @Argument(help: "The user's name, or * for all users.") var principal: String
 
-    @Option(help: ArgumentHelp("Operations to allow, separated by commas: \(Self.operations).", valueName: "operations")) var allow: String?
+    @Option(help: ArgumentHelp("Operations to allow, separated by commas: \(Self.operations).", valueName: "operations")) var allow:
+        [String] = []
 
-    @Option(help: ArgumentHelp("Operations to deny. A deny overrides any allow.", valueName: "operations")) var deny: String?
+    @Option(help: ArgumentHelp("Operations to deny. A deny overrides any allow.", valueName: "operations")) var deny: [String] = []
 
     @Flag(help: "The operations that a producer needs on --topic and --transactional-id.") var producer = false
 
@@ -46,7 +47,7 @@ struct AclOptions: ParsableArguments {
     private static let operations = AccessOperation.allCases.map(\.description).joined(separator: ", ")
 
     func validate() throws {
-        guard allow != nil || deny != nil || producer || consumer else {
+        guard !allow.isEmpty || !deny.isEmpty || producer || consumer else {
             throw ValidationError("nothing is allowed or denied: give --allow, --deny, --producer or --consumer")
         }
         guard !resources.patterns.isEmpty else {
@@ -73,8 +74,8 @@ struct AclOptions: ParsableArguments {
         AccessRule(permission, operation, on: pattern, to: AclAdmin.principal(principal), from: host)
     }
 
-    private static func parse(_ text: String?) throws -> [AccessOperation] {
-        try (text ?? "").split(separator: ",").map { part in
+    private static func parse(_ lists: [String]) throws -> [AccessOperation] {
+        try lists.flatMap { $0.split(separator: ",") }.map { part in
             guard let operation = AccessOperation(name: String(part)) else {
                 throw ValidationError("\(part) is not an operation: expected \(operations)")
             }
