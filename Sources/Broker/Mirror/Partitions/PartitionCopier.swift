@@ -28,6 +28,8 @@ final class PartitionCopier {
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
     /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
     private var overlap: RecordBatchHeader?
+    /// The source's log start while it is past the cursor, but may still be inside the mirror's first batch.
+    private var startPastCursor: Int64?
     /// The last new epoch that has caused a check, if the source hides its current one.
     private var checkedEpoch: Int32 = -1
     /// Fetched batches that are not proposed yet.
@@ -46,7 +48,7 @@ final class PartitionCopier {
     init(_ partition: MirroredPartition) { self.partition = partition }
 
     var key: SourcePartition { partition.key }
-    var fetchOffset: Int64 { overlap?.lastOffset ?? cursor.offset }
+    var fetchOffset: Int64 { overlap?.lastOffset ?? startPastCursor ?? cursor.offset }
     private var log: PartitionMirror { partition.log }
     private var host: MirrorHost { partition.host }
     private var progress: MirrorProgress? { log.progress.flatMap { $0.isCopying ? $0 : nil } }
@@ -103,7 +105,7 @@ final class PartitionCopier {
         join(nil)
         host.countBuffered(-pendingBytes)
         (pending, pendingBytes, blockedSince, overlap, sourceOffsets) = ([], 0, nil, nil, nil)
-        (state, attempt) = (.unchecked, partition.attempt)
+        (state, attempt, startPastCursor) = (.unchecked, partition.attempt, nil)
         checkCount += 1
     }
 
@@ -122,6 +124,11 @@ final class PartitionCopier {
 
     private func diverge(at offset: Int64) {
         stop("the source no longer has the records that this cluster has from offset \(offset) on", divergedAt: offset)
+    }
+
+    private func expire(before start: Int64) {
+        partition.noteSourceEnd(start)
+        stop("the source has deleted offsets \(cursor.offset) to \(start - 1) before they were copied")
     }
 
     /// An empty partition begins only with its first records, because the source may delete older ones until then.
@@ -200,8 +207,12 @@ final class PartitionCopier {
         query(.start) { copier, start in
             let next = copier.cursor.offset
             if start.endOffset > next {
-                copier.partition.noteSourceEnd(start.endOffset)
-                return copier.stop("the source has deleted offsets \(next) to \(start.endOffset - 1) before they were copied")
+                guard let progress = copier.progress, !progress.isDemoted, progress.firstOffset == next,
+                    copier.startPastCursor != start.endOffset
+                else {
+                    return copier.expire(before: start.endOffset)
+                }
+                return (copier.startPastCursor, copier.state) = (start.endOffset, .fetching)
             }
             if start.endOffset == next, copier.overlap != nil { return (copier.overlap, copier.state) = (nil, .fetching) }
             copier.query(.end) { copier, end in
@@ -259,6 +270,11 @@ final class PartitionCopier {
             checkedEpoch = epoch
             reset()
             return partition.wake()
+        }
+        if let start = startPastCursor {
+            if batches.isEmpty, offsets.end > start { return }
+            guard batches.first?.header.baseOffset == cursor.offset else { return expire(before: start) }
+            startPastCursor = nil
         }
         if let own = overlap {
             guard let theirs = batches.first?.header else { return }
