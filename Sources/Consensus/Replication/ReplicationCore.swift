@@ -158,6 +158,12 @@ public final class ReplicationCore {
         scheduleNextTurn()
     }
 
+    /// Counts a group that does not run here as ``leaving`` until `removeFiles` calls back.
+    public func markLeaving(_ group: RaftGroupID, during removeFiles: (@escaping @Sendable () -> Void) -> Void) {
+        leaving.insert(group)
+        removeFiles { [inbox] in inbox.post { $0.leaving.remove(group) } }
+    }
+
     func markDirty(_ replica: Replica) {
         guard !replica.isDirty else { return }
         replica.isDirty = true

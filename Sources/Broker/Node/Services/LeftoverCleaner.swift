@@ -16,6 +16,7 @@ final class LeftoverCleaner: CoreService {
     private let leaders: LeaderTable
     private let unopened: RecoveredGroups
     private var state: State
+    private var moved = MovedPartitionFiles()
 
     init(_ context: CoreContext, leaders: LeaderTable, unopened: RecoveredGroups, at now: Instant) {
         self.context = context
@@ -28,7 +29,7 @@ final class LeftoverCleaner: CoreService {
     var hasSearched: Bool { if case .finished = state { true } else { false } }
 
     func turn(at now: Instant) -> Instant? {
-        guard case .waiting(let due) = state else { return nil }
+        guard case .waiting(let due) = state else { return moved.turn(context, unopened: unopened, at: now) }
         guard now >= due else { return due }
         guard context.isRegistered else {
             let next = now + LogRetention.roundInterval
@@ -37,7 +38,7 @@ final class LeftoverCleaner: CoreService {
         }
         state = .finished
         discardLeftovers(context.gateway.metadata)
-        return nil
+        return moved.turn(context, unopened: unopened, at: now)
     }
 
     /// Repeats the search, because removals may have failed for lack of descriptors.
@@ -65,7 +66,9 @@ final class LeftoverCleaner: CoreService {
                 // An open replica is removed when the metadata change reaches this core.
                 && context.replication.replica(group) == nil
         }
-        let gone = Set((unopened.ids + groupsOnDisk()).filter(isGone)).sorted()
+        let onDisk = groupsOnDisk()
+        moved.suspects = Set(onDisk.filter { context.owns($0) && alive.contains($0) && context.replication.replica($0) == nil }).sorted()
+        let gone = Set((unopened.ids + onDisk).filter(isGone)).sorted()
         guard !gone.isEmpty else { return }
         context.environment.log(.info, "removing the leftover files of \(gone.count) deleted partitions")
         for group in gone { discard(group) }
