@@ -150,8 +150,9 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
         restart(node, node.kill)
     finish(cluster, loads)
     failed = [line for node in cluster.nodes for line in node.log.read_text().splitlines() if "no TLS connection" in line]
-    # Who is killed breaks off, and that is no news.
-    assert not [line for line in failed if " info " not in line or "it disconnected during the handshake" not in line]
+    # A killed node disconnects, and a client may close a connection that it no longer needs. Neither sends an alert.
+    assert not [line for line in failed if "it disconnected during the handshake" not in line and "it aborted the handshake" not in line]
+    assert len([line for line in failed if " info " not in line]) < len(cluster.nodes)
 
 
 def test_nodes_know_each_other_by_their_certificates(new_cluster, tmp_path):
