@@ -7,6 +7,7 @@ import pytest
 
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node
+from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 RECORDS = 100_000
@@ -29,5 +30,30 @@ def test_offset_lookups_do_not_take_the_copied_part_for_the_whole(new_node: Call
         assert wire.list_offset(topic, 0, -1)[2] == RECORDS + 1
         assert wire.list_offset(topic, 0, before_last)[0] == LEADER_NOT_AVAILABLE
         assert wire.fetch(topic, 0, 0)[1] < RECORDS
+        assert wire.fetch(topic, 0, RECORDS, max_wait_ms=0)[0] == 0, "a consumer that is ahead of the mirror must wait"
         link.run("update", "--rate", "1000000000")
         link.wait("the last record is found", lambda: wire.list_offset(topic, 0, before_last)[2] == RECORDS)
+
+
+def test_a_forced_promotion_counts_the_uncopied_records_and_names_a_torn_transaction(new_node: Callable[..., Node]) -> None:
+    source = new_node(SETTINGS)
+    link = Link(Site(source), Site(new_node(SETTINGS)))
+    topic = link.source.create(link.name, 2)
+    writer = link.source.producer({"transactional.id": "torn", "batch.num.messages": 100})
+    writer.init_transactions(DEADLINE)
+    writer.begin_transaction()
+    link.source.write(topic, 1, 0, writer)
+    marker = link.source.write(topic, RECORDS // 2, 1, writer)[-1] + 1
+    writer.commit_transaction(DEADLINE)
+    link.wait("the source has the marker", lambda: link.source.batches(topic, 1)[-1]["base"] == marker)
+    link.create("--rate", "20000")
+    link.wait_until_copied(topic)
+    link.wait("the second partition begins", lambda: link.target.batches(topic, 1))
+    source.kill()
+
+    report = link.run("promote", "--force", "--execute")
+    copied = link.target.batches(topic, 1)[-1]["base"]
+    assert f"({marker + 1 - copied} in {topic}-1)" in report
+    assert f"aborted in {topic}-1 from offset 0, but may be committed in {topic}-0" in report
+    assert link.target.write(topic, 1, 1) == [copied + 1]
+    assert [record.place for record in link.target.records(topic, 2)] == [(0, 0), (1, copied + 1)]

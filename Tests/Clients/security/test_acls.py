@@ -115,6 +115,13 @@ def test_rules_are_named_as_they_were_made(node):
     assert "super.users" in acls(node, "explain", "root", "alter", "--cluster")
 
 
+def test_every_repeated_option_counts(node: Node) -> None:
+    topic = fresh("repeated")
+    acls(node, "add", "alice", "--allow", "read,write", "--allow", "create", "--deny", "alter", "--deny", "delete", "--topic", topic)
+    listed = acls(node, "list", "--topic", topic).lower()
+    assert all(operation in listed for operation in ("read", "write", "create", "alter", "delete")), listed
+
+
 def test_rules_are_tried_out_before_they_count(new_node):
     node = new_node({**CONFIG, "authorizer.trial": True})
     add_users(node)
