@@ -45,11 +45,14 @@ struct TroubledSource {
 
     func truncate() throws(SimulationFailure) {
         try stopApplications()
+        // Producer ids follow the clock, and a young cluster's first blocks run ahead of it. No real restore is that quick.
+        try pair.run(for: .seconds(6))
         let disks = source.world.nodes.map { $0.disk.snapshot() }
         let kept = source.log(victim).end
         try stage.write(3, to: victim, in: source)
         try stage.awaitCopy(in: target)
         let lost = source.log(victim).records.filter { $0.offset >= kept }
+        try pair.run(for: .seconds(2))
         try expectStop(of: victim) { () throws(SimulationFailure) in
             source.rollBack(to: disks)
             // The source's log may grow past the mirror's end, so that only the epochs reveal the truncation.
