@@ -101,6 +101,12 @@ package final class PartitionProducers {
     /// Whether an unknown producer may still retry an earlier batch, which this replica rejected or the previous leader never responded to.
     func awaitsEarlierBatch(than batch: AppendBatch, _ leadership: PartitionLeadership) -> Bool {
         let now = partition.environment.clock.now
+        // After a forced promotion the earlier batches may never come. A producer retries only its oldest unacknowledged batch.
+        if partition.image.mirror.progress?.isForced == true,
+            refusedBeginnings.isRetry(producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence)
+        {
+            return false
+        }
         if partition.mutant != .beginningAtFormerLeaderForgotten, leadership.awaitsBeginning(before: batch.baseSequence, at: now) {
             return true
         }

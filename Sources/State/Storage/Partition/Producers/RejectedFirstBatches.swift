@@ -38,6 +38,11 @@ struct RejectedFirstBatches {
         return ProducerState.isAhead(sequence, of: known.sequence)
     }
 
+    /// Whether this is the earliest of the producer's batches that were rejected.
+    func isRetry(producer: Int64, epoch: Int16, sequence: Int32) -> Bool {
+        beginnings[producer].map { $0.epoch == epoch && $0.sequence == sequence } ?? false
+    }
+
     /// Called when the partition has accepted a batch of the producer.
     mutating func forget(producer: Int64) { beginnings[producer] = nil }
 
