@@ -77,6 +77,30 @@ import Testing
         #expect(try mirror.end(ofEpoch: 41).endOffset == .max)
     }
 
+    @Test func theLatestOffsetFallsToTheCopysEndOnlyAfterALongOutage() throws {
+        for _ in 0..<10 { try source.append(batch(10)) }
+        mirror.settings.bytesPerSecond = 100
+        try mirror.enter(.copying)
+        #expect(try mirror.offset(at: -1).offset == 100)
+        source.isDown = true
+        try mirror.node.restart()
+        try mirror.run()
+        #expect(try mirror.offset(at: -1).errorCode == .offsetNotAvailable)
+        try mirror.run(for: .seconds(6))
+        #expect(try mirror.offset(at: -1).offset == 10)
+    }
+
+    @Test func timestampLookupsWaitForTheRestOfATransaction() throws {
+        for index: Int32 in 0..<10 { try source.append(batch(10, producer: 1, sequence: 10 * index, isTransactional: true)) }
+        try source.append(marker(of: 1, commits: true))
+        mirror.settings.bytesPerSecond = 100
+        try mirror.enter(.copying)
+        for timestamp: Int64 in [1, -3] { #expect(try mirror.offset(at: timestamp).errorCode == .offsetNotAvailable) }
+        mirror.settings.bytesPerSecond = 0
+        try mirror.enter(.copying)
+        #expect(try mirror.offset(at: 1).offset == 0)
+    }
+
     @Test func theCopyKeepsToItsRate() throws {
         for _ in 0..<100 { try source.append(batch(of: String(repeating: "x", count: 930))) }
         mirror.settings.bytesPerSecond = 10_000

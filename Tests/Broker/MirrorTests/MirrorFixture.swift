@@ -106,6 +106,12 @@ final class MirrorFixture {
         return try node.ask(request, version: 4, on: node.connect(), as: OffsetForLeaderEpochResponse.self).topics[0].partitions[0]
     }
 
+    func offset(at timestamp: Int64) throws -> ListOffsetsResponse.ListOffsetsPartitionResponse {
+        var request = ListOffsetsRequest.with { ($0.replicaId, $0.isolationLevel) = (-1, 1) }
+        request.topics = [.with { ($0.name, $0.partitions) = ("t", [.with { $0.timestamp = timestamp }]) }]
+        return try node.ask(request, version: 7, on: node.connect(), as: ListOffsetsResponse.self).topics[0].partitions[0]
+    }
+
     var partition: Partition {
         get throws {
             let group = try topic.partitions[0].group

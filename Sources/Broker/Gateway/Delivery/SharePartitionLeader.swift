@@ -227,7 +227,7 @@ final class SharePartitionLeader {
         let end = partition.offsets.upperBound
         switch settings.offsetReset {
         case .earliest: start(at: .success(partition.offsets.lowerBound))
-        case .latest: start(at: .success(end))
+        case .latest: start(at: partition.isCatchingUp ? .failure(.endUnknown) : .success(end))
         case .byDuration(let milliseconds):
             let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
             host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in
@@ -241,6 +241,8 @@ final class SharePartitionLeader {
             if let error = propose(.start(try offset.get()), done: { [weak self] _ in self?.isReading = false }) { throw error }
         } catch {
             isReading = false
+            // A mirror is still copying its backlog.
+            if error == .endUnknown { return wake(at: host.runtime.now + Self.retryPause) }
             failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
         }
     }

@@ -66,12 +66,18 @@ final class MirrorLeader: MirrorLeading {
 
     var sourceEnd: Int64? { partition.sourceEnd }
 
-    func expectedEnd(committedOnly: Bool) -> Int64 {
-        guard let (end, stableEnd) = copier.sourceEnds else { return 0 }
+    func expectedEnd(committedOnly: Bool) -> Int64? {
+        guard let (end, stableEnd) = copier.sourceEnds else { return isConnecting ? nil : 0 }
         return committedOnly && stableEnd < end ? stableEnd : max(end, forwarder.forwardedEnd)
     }
 
-    var isCatchingUp: Bool { copier.isCatchingUp }
+    var isCatchingUp: Bool { copier.isCatchingUp || isConnecting }
+
+    /// Whether the source is about to report its end. After a longer outage, consumers get the end of the copy.
+    private var isConnecting: Bool {
+        guard log.isMirror, !copier.isFollowing, log.progress?.stop == nil, !partition.isRecreated else { return false }
+        return partition.trouble.map { partition.now - $0.since < partition.host.pacing.holdMax } ?? true
+    }
 
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 

@@ -20,6 +20,8 @@ package struct PartitionShares {
     package var mayHaveGaps: Bool {
         partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil
     }
+    package var isCatchingUp: Bool { OffsetLookup(partition: partition).isCatchingUp }
+
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 
     /// - Parameter maySearch: if false, the lookup never blocks, and may give an approximate time.

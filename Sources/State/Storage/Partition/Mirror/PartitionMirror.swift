@@ -10,9 +10,9 @@ import Replication
 package protocol MirrorLeading: AnyObject {
     /// The end of the source's partition; nil until this leader has learned it.
     var sourceEnd: Int64? { get }
-    /// The source's latest offset, if the copy is on its way there. Otherwise 0.
-    func expectedEnd(committedOnly: Bool) -> Int64
-    /// Whether the copy is working through a backlog.
+    /// The source's latest offset, if the copy is on its way there. Nil while the copy reconnects, and otherwise 0.
+    func expectedEnd(committedOnly: Bool) -> Int64?
+    /// Whether the copy is, or may be, working through a backlog.
     var isCatchingUp: Bool { get }
     /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
     func holds(_ batch: AppendBatch) -> Bool

@@ -62,7 +62,7 @@ struct OffsetLookup {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
             // Kafka Connect and Streams restore their state up to this offset, so a mirror's lag must not lower it.
-            let expected = partition.leadership?.mirror?.expectedEnd(committedOnly: query.committedOnly) ?? 0
+            guard let expected = expectedEnd(committedOnly: query.committedOnly) else { return done(.failure(.endUnknown)) }
             let end = max(partition.readableEnd(committedOnly: query.committedOnly), expected)
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
@@ -70,6 +70,7 @@ struct OffsetLookup {
         case .earliestUnarchived:
             let isArchived = partition.settings.archive != nil || archiveEnd != nil
             done(.success(isArchived ? outcome(at: max(archiveEnd ?? 0, partition.logStart)) : .nothing))
+        case .maxTimestamp where isCatchingUp: done(.failure(.endUnknown))
         case .maxTimestamp:
             TimestampSearch(partition: partition.view).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }
         case .atOrAfter(let timestamp):
@@ -94,16 +95,25 @@ struct OffsetLookup {
         guard partition.role.servesConsumers else { return done(.failure(.notLeader(leader: partition.leader))) }
         switch found {
         case .success where log.startOffset != localStart: resolve(query, done)
-        case .success(nil) where partition.leadership?.mirror?.isCatchingUp == true: done(.failure(.endUnknown))
-        case .success(nil): done(.success(.nothing))
+        case .success(nil): done(noMatch)
         case .success(let record?) where record.offset >= partition.readableEnd(committedOnly: query.committedOnly):
-            done(.success(.nothing))
+            done(noMatch)
         // The record was deleted meanwhile, so another one is now the first.
         case .success(let record?) where record.offset < partition.logStart: resolve(query, done)
         case .success(let record?):
             done(.success(OffsetOutcome(offset: record.offset, timestamp: record.timestamp, leaderEpoch: record.leaderEpoch)))
         case .failure(let error): done(.failure(error))
         }
+    }
+
+    /// Whether the partition is a mirror that may lack many of its source's records.
+    var isCatchingUp: Bool { partition.leadership.map { $0.mirror?.isCatchingUp ?? partition.isMirror } ?? false }
+
+    private var noMatch: Result<OffsetOutcome, StorageError> { isCatchingUp ? .failure(.endUnknown) : .success(.nothing) }
+
+    private func expectedEnd(committedOnly: Bool) -> Int64? {
+        guard let mirror = partition.leadership?.mirror else { return isCatchingUp ? nil : 0 }
+        return mirror.expectedEnd(committedOnly: committedOnly)
     }
 
     private func outcome(at offset: Int64) -> OffsetOutcome {
