@@ -42,6 +42,10 @@ package final class LinkHost {
         session.groupJob.runSoon { respond(session.groups.report) }
     }
 
+    package func lowerOffsets(_ call: LowerOffsetsCall, respond: @escaping (LoweredOffsets) -> Void) {
+        UncopiedOffsets(context: context, topics: call.topics).lowerHere(done: respond)
+    }
+
     /// Starts, restarts or ends the link's session, as the metadata says.
     func session(_ name: String) -> LinkSession? {
         let link = context.image.mirrors.link(name)

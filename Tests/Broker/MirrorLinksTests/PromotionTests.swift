@@ -129,6 +129,14 @@ import Testing
         #expect(TopicTransition.changes([transition], in: image).isEmpty)
     }
 
+    @Test(arguments: [7, 10, 14] as [Int64]) func aForcedPromotionLowersOnlyOffsetsPastTheCopy(offset: Int64) throws {
+        #expect(try pair.commit(offset, on: mirror) == .none)
+        pair.unreachable = ["source"]
+        let codes: [String] = try pair.succeed(.promotion { $0.isForced = true }).findings.map(\.code)
+        #expect(codes.filter { $0.hasPrefix("offsets-") } == (offset > 10 ? ["offsets-lowered"] : []))
+        #expect(try pair.offset(on: mirror) == min(offset, 10))
+    }
+
     @Test func aFailbackSavesWhatTheForcedPromotionHasLost() throws {
         pair.unreachable = ["source"]
         try pair.produce(4, on: source)

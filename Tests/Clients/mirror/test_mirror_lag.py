@@ -49,11 +49,13 @@ def test_a_forced_promotion_counts_the_uncopied_records_and_names_a_torn_transac
     link.create("--rate", "20000")
     link.wait_until_copied(topic)
     link.wait("the second partition begins", lambda: link.target.batches(topic, 1))
+    link.target.commit(link.name, topic, 5)
     source.kill()
 
     report = link.run("promote", "--force", "--execute")
     copied = link.target.batches(topic, 1)[-1]["base"]
     assert f"({marker + 1 - copied} in {topic}-1)" in report
     assert f"aborted in {topic}-1 from offset 0, but may be committed in {topic}-0" in report
+    assert link.target.committed(link.name, topic)[0] == 2, "the group would skip the next records"
     assert link.target.write(topic, 1, 1) == [copied + 1]
     assert [record.place for record in link.target.records(topic, 2)] == [(0, 0), (1, copied + 1)]

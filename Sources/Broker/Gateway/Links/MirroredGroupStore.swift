@@ -49,8 +49,10 @@ package struct MirroredGroupStore {
     package func coordinates(_ group: String) -> Bool { placement.map { terms[$0.group(for: group)] != nil } ?? false }
 
     /// Without offsets, it confirms that this node still leads, and that what it has read is committed.
-    package func store(_ offsets: [GroupPartition: CopiedOffset], of group: String, isShareGroup: Bool, done: @escaping (ErrorCode) -> Void)
-    {
+    package func store(
+        _ offsets: [GroupPartition: CopiedOffset], of group: String, isShareGroup: Bool, replacesOwn: Bool = false,
+        done: @escaping (ErrorCode) -> Void
+    ) {
         guard let id = placement?.group(for: group), let term = terms[id] else { return done(.notCoordinator) }
         on(id) { (shard, done: @escaping (ErrorCode) -> Void) in
             guard let shard, shard.replica.term == term else { return done(.notCoordinator) }
@@ -62,7 +64,8 @@ package struct MirroredGroupStore {
             }
             let bytes = offsets.values.reduce(0) { $0 + 32 + $1.metadata.utf8.count }
             shard.perform(bytes: bytes, onFullDisk: offsets.isEmpty, reply: reply) { groups, decision in
-                MirroredOffsets(groups).store(offsets, of: group, isShareGroup: isShareGroup, reply: reply, &decision)
+                MirroredOffsets(groups).store(
+                    offsets, of: group, isShareGroup: isShareGroup, replacesOwn: replacesOwn, reply: reply, &decision)
             }
         } done: {
             done($0)

@@ -79,7 +79,9 @@ struct LinkPromotion {
             findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
-            admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, missing) }
+            UncopiedOffsets(context: context, topics: topics.filter(\.state.phase.followsSource).map(\.name)).lowerOnAllNodes { offsets in
+                admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, offsets + missing) }
+            }
         }
     }
 

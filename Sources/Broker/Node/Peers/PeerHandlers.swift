@@ -87,6 +87,9 @@ struct PeerHandlers: Sendable {
         table.add(LinkGroupsCall.self) { call, _, respond in
             home.post { if let links = $0.startLinks() { links.describe(call, respond: respond) } else { respond(LinkGroups()) } }
         }
+        table.add(LowerOffsetsCall.self) { call, _, respond in
+            home.post { if let links = $0.startLinks() { links.lowerOffsets(call, respond: respond) } else { respond(LoweredOffsets()) } }
+        }
         table.add(PartitionProgressCall.self) { call, _, respond in
             gather(from: cores) { core -> [PartitionProgress] in
                 guard let mirrors = core.mirrors else { return [] }

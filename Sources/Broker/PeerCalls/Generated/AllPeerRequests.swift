@@ -37,4 +37,5 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     PartitionProgressCall.self,  // 221
     GroupArrivalCall.self,  // 222
     LinkGroupsCall.self,  // 223
+    LowerOffsetsCall.self,  // 224
 ]

@@ -122,6 +122,52 @@ package struct LinkGroupsCall: PeerCall {
     }
 }
 
+/// Has a node lower the committed offsets that are past the copied records of these mirrored topics.
+package struct LowerOffsetsCall: PeerCall {
+    package static let kind: UInt8 = 224
+    package typealias Response = LoweredOffsets
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var topics: [String]
+
+    package init(topics: [String]) {
+        self.topics = topics
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let topics = try [String](from: &reader)
+        self.init(topics: topics)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.topics.write(to: &writer)
+    }
+}
+
+package struct LoweredOffsets: PeerValue, Equatable {
+    /// The coordinator shards that have no such offset any more.
+    package var shards: [RaftGroupID]
+    package var groups: [String]
+
+    package init(shards: [RaftGroupID] = [], groups: [String] = []) {
+        self.shards = shards
+        self.groups = groups
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let shards = try [RaftGroupID](from: &reader)
+        let groups = try [String](from: &reader)
+        self.init(shards: shards, groups: groups)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.shards.write(to: &writer)
+        self.groups.write(to: &writer)
+    }
+}
+
 package struct LinkGroups: PeerValue, Equatable {
     /// The coordinator shards that the groups are complete for.
     package var shards: [RaftGroupID]

@@ -52,13 +52,14 @@ package struct MirroredOffsets {
         return groups.image.groups[name].map { [describe(name, $0)] } ?? []
     }
 
-    /// Stores offsets of the source. It skips those of topics that the group may already read here.
+    /// Stores offsets of the source. Without `replacesOwn`, it skips those of topics that the group may already read here.
     package func store(
-        _ offsets: [GroupPartition: CopiedOffset], of name: String, isShareGroup: Bool, reply: @escaping Reply<ErrorCode>,
+        _ offsets: [GroupPartition: CopiedOffset], of name: String, isShareGroup: Bool, replacesOwn: Bool = false,
+        reply: @escaping Reply<ErrorCode>,
         _ decision: inout GroupDecision
     ) {
         let catalog = groups.state.catalog
-        let byTopic = Dictionary(grouping: offsets, by: \.key.topic).filter { catalog.mirrorsOffsets(of: name, in: $0.key) }
+        let byTopic = Dictionary(grouping: offsets, by: \.key.topic).filter { replacesOwn || catalog.mirrorsOffsets(of: name, in: $0.key) }
         let topics = byTopic.keys.sorted().compactMap(catalog.topic(named:))
         guard !topics.isEmpty else { return decision.respond(reply, ErrorCode.none) }
         if let known = groups.state.membership(of: name), (known.share != nil) != isShareGroup {

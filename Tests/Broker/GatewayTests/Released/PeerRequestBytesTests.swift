@@ -46,6 +46,8 @@ import TransactionCoordinator
             of: MirrorAdminCall.self, MirrorReply(.notController, "a"), "dc", "0029", name, String(repeating: "0", count: 40))
         try expectRequest(PartitionProgressCall(link: "a", groups: Self.groups), "dd", name, "01", Self.groupBytes)
         try expectRequest(GroupArrivalCall(link: "a", group: "a", moves: true), "de", name, name, "01")
+        try expectRequest(LowerOffsetsCall(topics: ["a"]), "e0", "00000001", name)
+        try expectResponse(of: LowerOffsetsCall.self, LoweredOffsets(groups: ["a"]), "e0", "00000000", "00000001", name)
         try expectRequest(LinkGroupsCall(link: "a", refreshes: false), "df", name, "00")
         let groups = LinkGroups(shards: Self.groups, remaining: ["a"])
         try expectResponse(of: LinkGroupsCall.self, groups, "df", Self.groupBytes, "00000000", "00000001", name, "00")
