@@ -116,10 +116,18 @@ def test_rules_are_named_as_they_were_made(node):
 
 
 def test_every_repeated_option_counts(node: Node) -> None:
-    topic = fresh("repeated")
-    acls(node, "add", "alice", "--allow", "read,write", "--allow", "create", "--deny", "alter", "--deny", "delete", "--topic", topic)
+    topic, hosts = fresh("repeated"), ["--host", "10.0.0.1", "--host", "10.0.0.2"]
+    acls(node, "add", "alice", "--allow", "read,write", "--allow", "create", "--deny", "alter", "--deny", "delete", "--topic", topic, *hosts)
     listed = acls(node, "list", "--topic", topic).lower()
-    assert all(operation in listed for operation in ("read", "write", "create", "alter", "delete")), listed
+    assert all(word in listed for word in ("read", "write", "create", "alter", "delete", "10.0.0.1", "10.0.0.2")), listed
+    assert "nothing is allowed or denied" in acls(node, "add", "alice", "--deny", "", "--topic", topic, status=64)
+
+
+@pytest.mark.parametrize(
+    "command", ["quotas remove --principal a --principal b", "cluster configure --node 1 --node 2", "transactions abort --topic t --partition 0 --partition 1"]
+)
+def test_a_repeated_option_for_one_value_is_rejected(node: Node, command: str) -> None:
+    assert "is given more than once" in node.martlet(*command.split(), status=64)
 
 
 def test_rules_are_tried_out_before_they_count(new_node):

@@ -42,12 +42,12 @@ struct AclOptions: ParsableArguments {
 
     @OptionGroup var resources: ResourceOptions
 
-    @Option(help: ArgumentHelp("The client's address, or a range such as 10.0.0.0/8.", valueName: "address")) var host = "*"
+    @Option(help: ArgumentHelp("The client's address, or a range such as 10.0.0.0/8.", valueName: "address")) var host: [String] = ["*"]
 
     private static let operations = AccessOperation.allCases.map(\.description).joined(separator: ", ")
 
     func validate() throws {
-        guard !allow.isEmpty || !deny.isEmpty || producer || consumer else {
+        guard try !Self.parse(allow + deny).isEmpty || producer || consumer else {
             throw ValidationError("nothing is allowed or denied: give --allow, --deny, --producer or --consumer")
         }
         guard !resources.patterns.isEmpty else {
@@ -64,14 +64,14 @@ struct AclOptions: ParsableArguments {
         var rules: Set<AccessRule> = []
         for pattern in resources.patterns {
             let usual = AclAdmin.usualOperations(on: pattern.type, producer: producer, consumer: consumer)
-            for operation in try Self.parse(allow) + usual { rules.insert(rule(.allow, operation, pattern)) }
-            for operation in try Self.parse(deny) { rules.insert(rule(.deny, operation, pattern)) }
+            for operation in try Self.parse(allow) + usual { rules.formUnion(rulePerHost(.allow, operation, pattern)) }
+            for operation in try Self.parse(deny) { rules.formUnion(rulePerHost(.deny, operation, pattern)) }
         }
         return rules.sorted()
     }
 
-    private func rule(_ permission: Permission, _ operation: AccessOperation, _ pattern: ResourcePattern) -> AccessRule {
-        AccessRule(permission, operation, on: pattern, to: AclAdmin.principal(principal), from: host)
+    private func rulePerHost(_ permission: Permission, _ operation: AccessOperation, _ pattern: ResourcePattern) -> [AccessRule] {
+        host.map { AccessRule(permission, operation, on: pattern, to: AclAdmin.principal(principal), from: $0) }
     }
 
     private static func parse(_ lists: [String]) throws -> [AccessOperation] {

@@ -24,24 +24,27 @@ struct QuotasCommand: ParsableCommand {
 /// The options that select the entity to which a quota applies.
 struct QuotaOptions: ParsableArguments {
     @Option(help: ArgumentHelp("A user. With --client-id: only that user's clients with that id.", valueName: "name")) var principal:
-        String?
+        [String] = []
 
     @Flag(help: "The default for users that have no quota of their own.") var principalDefaults = false
 
-    @Option(help: ArgumentHelp("A client id (client.id).", valueName: "id")) var clientId: String?
+    @Option(help: ArgumentHelp("A client id (client.id).", valueName: "id")) var clientId: [String] = []
 
     @Flag(help: "The default for client ids that have no quota of their own.") var clientDefaults = false
 
-    @Option(help: ArgumentHelp("A client IP address.", valueName: "address")) var ip: String?
+    @Option(help: ArgumentHelp("A client IP address.", valueName: "address")) var ip: [String] = []
 
     @Flag(help: "The default for addresses that have no quota of their own.") var ipDefaults = false
 
     func validate() throws {
+        try requireSingleValue(principal, of: "--principal")
+        try requireSingleValue(clientId, of: "--client-id")
+        try requireSingleValue(ip, of: "--ip")
         guard !entity.parts.isEmpty else {
             throw ValidationError(
                 "name an entity: --principal, --client-id, --ip, --principal-defaults, --client-defaults or --ip-defaults")
         }
-        guard principal == nil || !principalDefaults, clientId == nil || !clientDefaults, ip == nil || !ipDefaults else {
+        guard principal.isEmpty || !principalDefaults, clientId.isEmpty || !clientDefaults, ip.isEmpty || !ipDefaults else {
             throw ValidationError("a named entity and the default have separate quotas: use one command for each")
         }
     }
@@ -49,8 +52,8 @@ struct QuotaOptions: ParsableArguments {
     var entity: QuotaEntity {
         func part(_ name: String?, _ isDefault: Bool) -> QuotaEntity.Part? { name.map { .init($0) } ?? (isDefault ? .default : nil) }
         return QuotaEntity(
-            user: part(principal.map(AclAdmin.user), principalDefaults), clientID: part(clientId, clientDefaults),
-            address: part(ip, ipDefaults)
+            user: part(principal.first.map(AclAdmin.user), principalDefaults), clientID: part(clientId.first, clientDefaults),
+            address: part(ip.first, ipDefaults)
         )
     }
 }

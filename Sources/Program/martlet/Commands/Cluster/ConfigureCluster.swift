@@ -28,7 +28,7 @@ struct ConfigureCluster: AsyncParsableCommand {
         help: ArgumentHelp("A setting to reset to the value that the nodes were started with.", valueName: "key"))
     var deleted: [String] = []
 
-    @Option(help: "Only the node with this id.") var node: Int32?
+    @Option(help: "Only the node with this id.") var node: [Int32] = []
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -46,7 +46,10 @@ struct ConfigureCluster: AsyncParsableCommand {
         )
     }
 
+    func validate() throws { try requireSingleValue(node, of: "--node") }
+
     func run() async throws {
+        let node: Int32? = self.node.first
         let advertised = BrokerConfigs.advertisedListeners.name
         let changes = try (settings.map { try $0.change() } + deleted.map { ConfigChange(key: $0, value: nil) }).map { change in
             change.key == OwnKey.advertised.rawValue ? ConfigChange(key: advertised, value: change.value) : change

@@ -21,20 +21,24 @@ struct AbortTransactions: AsyncParsableCommand {
 
     @Argument(help: "Transactional ids.") var ids: [String] = []
 
-    @Option(help: "The topic of the partition.") var topic: String?
+    @Option(help: "The topic of the partition.") var topic: [String] = []
 
-    @Option(help: "The partition's number.") var partition: Int32?
+    @Option(help: "The partition's number.") var partition: [Int32] = []
 
     func validate() throws {
-        guard (topic == nil) == (partition == nil) else { throw ValidationError("--topic and --partition must be given together") }
-        guard ids.isEmpty != (topic == nil) else {
+        try requireSingleValue(topic, of: "--topic")
+        try requireSingleValue(partition, of: "--partition")
+        guard topic.isEmpty == partition.isEmpty else { throw ValidationError("--topic and --partition must be given together") }
+        guard ids.isEmpty != topic.isEmpty else {
             throw ValidationError("name transactional ids, or a partition with --topic and --partition")
         }
     }
 
     func run() async throws {
         try await cluster.withClient { client in
-            if let topic, let partition { return try await abort(in: TopicPartition(topic, partition), client) }
+            if let topic = topic.first, let partition = partition.first {
+                return try await abort(in: TopicPartition(topic, partition), client)
+            }
             // Look up all ids first, so that an unknown one aborts nothing.
             let transactions = try zip(ids, try await client.describeTransactions(ids)).map { try client.known($1, $0) }
             for (id, known) in zip(ids, transactions) {
