@@ -1,5 +1,6 @@
 """What clients see of a mirror that is far behind its source."""
 
+import contextlib
 import time
 from collections.abc import Callable
 
@@ -9,6 +10,7 @@ from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node
 from harness.waiting import DEADLINE
 from harness.wire import Wire
+from harness.workers import Worker
 
 RECORDS = 100_000
 LEADER_NOT_AVAILABLE = 5
@@ -59,3 +61,18 @@ def test_a_forced_promotion_counts_the_uncopied_records_and_names_a_torn_transac
     assert link.target.committed(link.name, topic)[0] == 2, "the group would skip the next records"
     assert link.target.write(topic, 1, 1) == [copied + 1]
     assert [record.place for record in link.target.records(topic, 2)] == [(0, 0), (1, copied + 1)]
+
+
+def test_a_new_share_group_starts_at_the_sources_latest_offset(new_node: Callable[..., Node]) -> None:
+    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+    topic = link.source.create(link.name)
+    link.source.run("bench", "produce", "--topic", topic, "--records", str(RECORDS))
+    link.create("--rate", "100000")
+    producer = link.source.producer()
+    with contextlib.closing(Worker("java", link.target.address, link.name, topic)) as worker:
+        link.wait("the group fetches", lambda: link.states("groups") == {link.name: "moved"})
+        time.sleep(2)
+        assert not worker.values
+        link.run("update", "--rate", "0")
+        link.wait("a new record is delivered", lambda: link.source.write(topic, 1, producer=producer) and worker.values)
+        assert all(value.startswith("value") for value in worker.values)

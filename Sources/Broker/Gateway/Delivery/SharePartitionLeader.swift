@@ -30,6 +30,8 @@ final class SharePartitionLeader {
     private(set) var isStopped = false
 
     private unowned let host: ShareLeaders
+    /// Where a new group starts. A mirror may have yet to copy that far.
+    private var latestAtJoin: Int64?
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private var windows = WindowCache()
     private var waiters = Deque<Waiter>()
@@ -227,7 +229,10 @@ final class SharePartitionLeader {
         let end = partition.offsets.upperBound
         switch settings.offsetReset {
         case .earliest: start(at: .success(partition.offsets.lowerBound))
-        case .latest: start(at: partition.isCatchingUp ? .failure(.endUnknown) : .success(end))
+        case .latest:
+            latestAtJoin = latestAtJoin ?? partition.latestOffset
+            guard let latestAtJoin, latestAtJoin <= end || !partition.isCatchingUp else { return start(at: .failure(.endUnknown)) }
+            start(at: .success(min(latestAtJoin, end)))
         case .byDuration(let milliseconds):
             let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
             host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in

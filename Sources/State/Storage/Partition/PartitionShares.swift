@@ -21,6 +21,7 @@ package struct PartitionShares {
         partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil
     }
     package var isCatchingUp: Bool { OffsetLookup(partition: partition).isCatchingUp }
+    package var latestOffset: Int64? { OffsetLookup(partition: partition).latestOffset(committedOnly: false) }
 
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 

@@ -61,9 +61,7 @@ struct OffsetLookup {
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
-            // Kafka Connect and Streams restore their state up to this offset, so a mirror's lag must not lower it.
-            guard let expected = expectedEnd(committedOnly: query.committedOnly) else { return done(.failure(.endUnknown)) }
-            let end = max(partition.readableEnd(committedOnly: query.committedOnly), expected)
+            guard let end = latestOffset(committedOnly: query.committedOnly) else { return done(.failure(.endUnknown)) }
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
         case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
@@ -111,9 +109,11 @@ struct OffsetLookup {
 
     private var noMatch: Result<OffsetOutcome, StorageError> { isCatchingUp ? .failure(.endUnknown) : .success(.nothing) }
 
-    private func expectedEnd(committedOnly: Bool) -> Int64? {
-        guard let mirror = partition.leadership?.mirror else { return isCatchingUp ? nil : 0 }
-        return mirror.expectedEnd(committedOnly: committedOnly)
+    /// Kafka Connect and Streams restore their state up to this offset, so a mirror's lag must not lower it. Nil if it is not known yet.
+    func latestOffset(committedOnly: Bool) -> Int64? {
+        let end = partition.readableEnd(committedOnly: committedOnly)
+        guard let mirror = partition.leadership?.mirror else { return isCatchingUp ? nil : end }
+        return mirror.expectedEnd(committedOnly: committedOnly).map { max($0, end) }
     }
 
     private func outcome(at offset: Int64) -> OffsetOutcome {
