@@ -23,7 +23,7 @@ def work_done(node: Node) -> dict[str, float]:
 
 def measure(options: argparse.Namespace, is_busy: bool) -> dict[str, float]:
     milliseconds = options.seconds * 1000
-    busy: dict[str, object] = {"limits.disk.erasure-max-ms": milliseconds * 2 // 3, "limits.scrub.interval-ms": milliseconds // 2}
+    busy: dict[str, object] = {"limits.disk.erasure-max-ms": milliseconds * 2 // 3, "limits.scrub.interval-ms": milliseconds // 10}
     busy["log.roll.ms"] = milliseconds * 2 // 5
     # The scrubber's first pass cannot be turned off.
     quiet: dict[str, object] = {"limits.disk.erasure-max-ms": milliseconds * 100, "limits.scrub.bytes-per-second": 1}
