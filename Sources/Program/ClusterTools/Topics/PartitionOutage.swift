@@ -20,6 +20,7 @@ package struct PartitionOutage: Error, CustomStringConvertible {
 
     package var description: String {
         let subject = partitions.count == 1 ? "partition \(partitions.abridged) is" : "partitions \(partitions.abridged) are"
-        return "\(subject) unavailable\(cause.map { " (\($0))" } ?? ""); `martlet cluster status` shows why"
+        let mirror = cause?.code == .offsetNotAvailable ? ". A mirror may still be catching up: see `martlet mirror status`" : ""
+        return "\(subject) unavailable\(cause.map { " (\($0))" } ?? ""); `martlet cluster status` shows why\(mirror)"
     }
 }
