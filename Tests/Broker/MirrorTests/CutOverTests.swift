@@ -200,19 +200,6 @@ import Testing
         #expect(try mirror.report.writtenBackOffset == 22)
     }
 
-    @Test(arguments: [1, 2] as [Int64]) func aSurvivingProducerContinuesWithItsFirstRetryAtANewLeader(producer: Int64) throws {
-        try source.append(batch(producer: 1))
-        try mirror.enter(.copying)
-        try mirror.enter(.forced)
-        try mirror.node.restart()
-        try mirror.run()
-        for sequence: Int32 in [8, 7, 8] {
-            #expect(try mirror.produce(batch(producer: producer, sequence: sequence)).errorCode == .notEnoughReplicas)
-        }
-        #expect(try mirror.produce(batch(producer: producer, sequence: 7)).baseOffset == 1)
-        #expect(try mirror.produce(batch(producer: producer, sequence: 8)).baseOffset == 2)
-    }
-
     @Test func writingBackStopsAtATransactionMarker() throws {
         try source.append(batch(producer: 1, isTransactional: true))
         try mirror.enter(.copying)

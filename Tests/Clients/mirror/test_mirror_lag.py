@@ -75,4 +75,4 @@ def test_a_new_share_group_starts_at_the_sources_latest_offset(new_node: Callabl
         assert not worker.values
         link.run("update", "--rate", "0")
         link.wait("a new record is delivered", lambda: link.source.write(topic, 1, producer=producer) and worker.values)
-        assert all(value.startswith("value") for value in worker.values)
+        assert not [value for value in worker.values if not value.startswith("value")]

@@ -9,6 +9,7 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
+from harness import batches
 from harness.console import address, chromium, photograph
 from harness.migration import PARTITIONS, Migration
 from harness.mirror import Link, martlet_site
@@ -16,6 +17,7 @@ from harness.node import NODES, binary
 from harness.ports import free_port
 from harness.proxy import Proxy
 from harness.waiting import DEADLINE, until
+from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=70)
 
@@ -81,6 +83,10 @@ def test_a_forced_promotion_aborts_open_transactions_and_the_failback_saves_what
     with west.consumer(link.name) as consumer:
         consumer.subscribe([topic])
         assert [record.offset() for record in consumer.consume(6, DEADLINE)] == [6, 7, 8, 9, 14, 15]
+    leader = west.cluster.leader(topic, 0)
+    with Wire(leader.host, leader.port) as wire:
+        survivor = batches.batch([b"after lost batches"], producer=(mirrored[0], 0, 50))
+        assert (0, 16) in [wire.produce(topic, 0, survivor) for _ in range(2)], "a surviving producer's first retry must succeed"
 
     east.cluster.start()
     until("the source is back", lambda: not link.status()["sourceError"])

@@ -230,9 +230,9 @@ final class SharePartitionLeader {
         switch settings.offsetReset {
         case .earliest: start(at: .success(partition.offsets.lowerBound))
         case .latest:
-            latestAtJoin = latestAtJoin ?? partition.latestOffset
-            guard let latestAtJoin, latestAtJoin <= end || !partition.isCatchingUp else { return start(at: .failure(.endUnknown)) }
-            start(at: .success(min(latestAtJoin, end)))
+            if let latest = partition.latestOffset { latestAtJoin = min(latestAtJoin ?? latest, latest) }
+            guard let latestAtJoin, latestAtJoin <= end else { return start(at: .failure(.endUnknown)) }
+            start(at: .success(latestAtJoin))
         case .byDuration(let milliseconds):
             let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
             host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in
