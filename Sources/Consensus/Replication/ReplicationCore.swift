@@ -25,7 +25,7 @@ public final class ReplicationCore {
     var ranking = LeaderRanking()
     public let progress = ProgressWatch()
     /// Groups that were removed from this core, but whose files still exist.
-    public private(set) var leaving: Set<RaftGroupID> = []
+    public var leaving: Set<RaftGroupID> = []
     /// Replicas that cannot be opened until they are repaired, with the last entry that the journal has of each.
     public var closedReplicas: [RaftGroupID: LogPosition] = [:]
     /// For the groups led here, the nodes that should have an in-sync replica but do not, as of the last steering pass.
@@ -156,12 +156,6 @@ public final class ReplicationCore {
         invariant(replicas[group] == nil, "a running Raft group must be removed, not discarded")
         submissions.remove(group, then: then)
         scheduleNextTurn()
-    }
-
-    /// Counts a group that does not run here as ``leaving`` until `removeFiles` calls back.
-    public func markLeaving(_ group: RaftGroupID, during removeFiles: (@escaping @Sendable () -> Void) -> Void) {
-        leaving.insert(group)
-        removeFiles { [inbox] in inbox.post { $0.leaving.remove(group) } }
     }
 
     func markDirty(_ replica: Replica) {

@@ -27,7 +27,11 @@ struct MovedPartitionFiles {
                 continue
             }
             context.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its leftover files")
-            replication.markLeaving(group) { Partition.removeFiles(PartitionHost.directory(of: group), context.environment, then: $0) }
+            // This keeps the partition from being opened during the removal.
+            replication.leaving.insert(group)
+            Partition.removeFiles(PartitionHost.directory(of: group), context.environment) { [inbox = context.inbox] in
+                inbox.post { _ = $0.replication.leaving.remove(group) }
+            }
         }
         suspects = undecided
         return due

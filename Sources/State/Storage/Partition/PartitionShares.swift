@@ -20,7 +20,6 @@ package struct PartitionShares {
     package var mayHaveGaps: Bool {
         partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil
     }
-    package var isCatchingUp: Bool { OffsetLookup(partition: partition).isCatchingUp }
     package var latestOffset: Int64? { OffsetLookup(partition: partition).latestOffset(committedOnly: false) }
 
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }

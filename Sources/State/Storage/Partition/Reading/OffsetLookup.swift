@@ -105,7 +105,7 @@ struct OffsetLookup {
     }
 
     /// Whether the partition is a mirror that may lack many of its source's records.
-    var isCatchingUp: Bool { partition.leadership.map { $0.mirror?.isCatchingUp ?? partition.isMirror } ?? false }
+    private var isCatchingUp: Bool { partition.leadership.map { $0.mirror?.isCatchingUp ?? partition.isMirror } ?? false }
 
     private var noMatch: Result<OffsetOutcome, StorageError> { isCatchingUp ? .failure(.endUnknown) : .success(.nothing) }
 
