@@ -120,6 +120,7 @@ def test_every_repeated_option_counts(node: Node) -> None:
     acls(node, "add", "alice", "--allow", "read,write", "--allow", "create", "--deny", "alter", "--deny", "delete", "--topic", topic, *hosts)
     listed = acls(node, "list", "--topic", topic).lower()
     assert all(word in listed for word in ("read", "write", "create", "alter", "delete", "10.0.0.1", "10.0.0.2")), listed
+    assert "*" not in listed, "--host must replace its default"
     assert "nothing is allowed or denied" in acls(node, "add", "alice", "--deny", "", "--topic", topic, status=64)
 
 
