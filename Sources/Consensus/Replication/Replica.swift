@@ -112,14 +112,17 @@ public final class Replica {
     /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
     /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.
     /// - Parameter onFullMemory: propose even if the core holds too many entries. For small commands that waiting batches must not starve.
-    public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false, onFullMemory: Bool = false) throws(ProposalRefused) -> LogIndex {
+    /// - Parameter isAdmitted: see ``RaftGroup/propose(_:isAdmitted:)``.
+    public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false, onFullMemory: Bool = false, isAdmitted: Bool = false)
+        throws(ProposalRefused) -> LogIndex
+    {
         guard onFullDisk || core.hasSpace(for: payload.readableBytes) else {
             core.progress.noteRejected(by: self)
             throw .diskFull
         }
         guard onFullMemory || core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) {
-            let index = try raft.propose(payload)
+            let index = try raft.propose(payload, isAdmitted: isAdmitted)
             if timed == nil { timed = (index, core.environment.clock.now) }
             core.markDirty(self)
             return index

@@ -175,8 +175,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         var writer = EntryWriter(capacity: writerCapacity, featureLevel: decision.featureLevel)
         CoordinatorEntry.write(decision.records, into: &writer)
         writerCapacity = min(max(256, writer.buffer.readableBytes), 4096)
-        // Disk space was checked before the decision. The pending image has changed now, so the entry may use the reserve.
-        let index = try replica.propose(writer.buffer, onFullDisk: true)
+        // The limits were checked before the decision. The pending image has changed now, so the entry may exceed them.
+        let index = try replica.propose(writer.buffer, onFullDisk: true, isAdmitted: true)
         leadership?.proposed.append((index, decision.records))
         leadership?.lastProposed = index
     }

@@ -1,5 +1,6 @@
 import Coordination
 import Environment
+import Replication
 import Testing
 
 @Suite struct EffectTests {
@@ -58,17 +59,15 @@ import Testing
     }
 
     @Test func anEffectIsDroppedIfTheLogRejectsItsDecision() throws {
-        var limits = Limits()
-        limits.raft.uncommittedBytesMax = 200
-        let cluster = try ShardCluster(1, limits: limits)
+        let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
         let responses = ShardTests.Answers()
-        leader.shard.submit { $0.add(1, to: "a", reply: { _ in }, &$1) }
         leader.shard.submit { registers, decision in
-            registers.add(1, to: String(repeating: "x", count: 300), reply: responses.reply, &decision)
+            #expect(leader.shard.replica.renewLeadership(after: leader.shard.replica.term))
+            registers.add(1, to: "a", reply: responses.reply, &decision)
             decision.emit("marker")
         }
         cluster.settle()
-        #expect(responses.errors == [.overloaded] && leader.shard.logic.performed.isEmpty)
+        #expect(responses.errors == [.notCoordinator(leader: nil)] && leader.shard.logic.performed.isEmpty)
     }
 }

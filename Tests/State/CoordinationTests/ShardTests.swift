@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import Raft
+import Replication
 import Simulator
 import Testing
 
@@ -83,24 +84,38 @@ import Testing
         #expect(late.errors == [.notCoordinator(leader: new.id)])
     }
 
-    @Test func aDecisionThatTheLogDoesNotTakeIsForgotten() throws {
+    @Test func aTimerMayFillTheLogAndOnlyLaterRequestsAreRejected() throws {
         var limits = Limits()
         limits.raft.uncommittedBytesMax = 200
         let cluster = try ShardCluster(1, limits: limits)
         let leader = try #require(cluster.elect())
+        let (first, later, name) = (Answers(), Answers(), String(repeating: "x", count: 300))
+        add(1, at: leader, first)
+        leader.shard.submit { registers, decision in registers.alarm = (decision.now, name) }
+        #expect(leader.shard.timePassed(at: try #require(leader.shard.nextDeadline)) == nil)
+        add(1, at: leader, later)
+        cluster.settle()
+        #expect(first.values == [1] && later.errors == [.overloaded])
+        #expect(leader.shard.logic.resignations.isEmpty)
+        #expect(leader.shard.image.values == ["a": 1, name: 1])
+    }
+
+    @Test func aDecisionThatTheLogRejectsIsRolledBack() throws {
+        let cluster = try ShardCluster(3)
+        let leader = try #require(cluster.elect())
         let (first, second, parked) = (Answers(), Answers(), Answers())
         add(1, at: leader, first)
         leader.shard.perform(onFullDisk: true, reply: parked.reply) { registers, _ in registers.park(parked.reply) }
-        // Asked for nothing, it logs more than there is room for.
-        add(5, to: String(repeating: "x", count: 300), at: leader, second)
-        #expect(second.errors == [.overloaded])
-        #expect(parked.errors == [.overloaded])
+        leader.shard.submit { registers, decision in
+            registers.add(5, to: "b", reply: second.reply, &decision)
+            #expect(leader.shard.replica.renewLeadership(after: leader.shard.replica.term))
+        }
+        #expect(second.errors == [.notCoordinator(leader: nil)])
+        #expect(parked.errors == second.errors)
         #expect(first.all.isEmpty)
         #expect(leader.shard.logic.image.values == ["a": 1])
-        #expect(leader.shard.logic.isLeading)
-        cluster.settle()
-        #expect(first.values == [1])
-        #expect(leader.shard.image == leader.shard.logic.image)
+        cluster.advance(by: .seconds(1))
+        for node in cluster.nodes { #expect(node.shard.image.values == ["a": 1]) }
     }
 
     @Test func answersOfALargeDecisionLeaveInSlicesAndOthersPassBetween() throws {

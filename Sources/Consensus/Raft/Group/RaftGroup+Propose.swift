@@ -7,9 +7,10 @@ extension RaftGroup {
 
     /// Appends an entry. It is committed when it appears in ``Ready/committed`` with the term in which it was proposed. If leadership is
     /// lost before that, the outcome is unknown.
+    /// - Parameter isAdmitted: the entry may exceed the limit of uncommitted bytes, because the work that it completes was within it.
     /// - Returns: the entry's index.
-    public mutating func propose(_ payload: ByteBuffer) throws(ProposeError) -> LogIndex {
-        try admit(cost: payload.readableBytes + 32)
+    public mutating func propose(_ payload: ByteBuffer, isAdmitted: Bool = false) throws(ProposeError) -> LogIndex {
+        try admit(cost: isAdmitted ? nil : payload.readableBytes + 32)
         return appendOwn(.normal, payload)
     }
 
@@ -22,14 +23,15 @@ extension RaftGroup {
         return first
     }
 
-    /// Throws if ``propose(_:)`` would reject an entry of this size. It is `mutating` only to avoid copying a group stored in a class.
+    /// Throws if an entry of this size would be rejected. It is `mutating` only to avoid copying a group stored in a class.
     public mutating func canPropose(bytes: Int) throws(ProposeError) { try admit(cost: bytes + 32) }
 
     /// With no uncommitted entries, a proposal of any size is admitted. Otherwise an oversized one could never succeed.
-    private mutating func admit(cost: Int) throws(ProposeError) {
+    private mutating func admit(cost: Int?) throws(ProposeError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         if let target = leading.transferTarget { throw .transferring(to: target) }
-        if leading.uncommittedBytes > 0 && leading.uncommittedBytes + cost > limits.uncommittedBytesMax { throw .uncommittedBytesLimit }
+        guard let cost, leading.uncommittedBytes > 0 else { return }
+        if leading.uncommittedBytes + cost > limits.uncommittedBytesMax { throw .uncommittedBytesLimit }
     }
 
     @discardableResult

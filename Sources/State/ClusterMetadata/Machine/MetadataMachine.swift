@@ -74,7 +74,8 @@ package final class MetadataMachine: StateMachine {
         do throws(ProposalRefused) {
             // On a nearly full disk, the remaining reserve is kept for commands that free space.
             if decision.commands.contains(where: \.growsTheCluster) { try replica.canPropose(bytes: 0, onFullDisk: true) }
-            for command in decision.commands { try propose(command) }
+            // A full log rejects the whole decision or none of it.
+            for (position, command) in decision.commands.enumerated() { try propose(command, isAdmitted: position > 0) }
         } catch {
             return done(.failure(.refused(error)))
         }
@@ -97,9 +98,10 @@ package final class MetadataMachine: StateMachine {
         leadership?.waiting.insert((index, { result in done(result.map { value }) }), at: place)
     }
 
-    private func propose(_ command: MetadataCommand) throws(ProposalRefused) {
+    private func propose(_ command: MetadataCommand, isAdmitted: Bool) throws(ProposalRefused) {
         // Deleting a topic must work on a full disk; the other commands are small and few.
-        let index = try replica.propose(command.encoded(at: (leadership?.pending ?? image).featureLevel), onFullDisk: true)
+        let entry = command.encoded(at: (leadership?.pending ?? image).featureLevel)
+        let index = try replica.propose(entry, onFullDisk: true, isAdmitted: isAdmitted)
         leadership?.pending.replay(command)
         leadership?.lastProposed = index
     }

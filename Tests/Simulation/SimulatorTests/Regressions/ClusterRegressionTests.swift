@@ -1,6 +1,7 @@
 import Authorization
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
@@ -12,6 +13,20 @@ import Testing
 
 /// Bugs in bootstrap, restarts and reassignments that the simulator once found.
 @Suite struct ClusterRegressionTests {
+    @Test func aFullMetadataLogDoesNotSplitADecision() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.raft.uncommittedBytesMax = 4000 }
+        let commands: [MetadataCommand] = (1...50).map { (number: UInt64) in
+            let partition = PartitionRecord(group: RaftGroupID(cluster.partition.rawValue + number), replicas: [NodeID(1)])
+            let name = String(repeating: "t", count: 100) + "\(number)"
+            return .createTopic(TopicRecord(name: name, id: KafkaUUID(high: 7, low: number), partitions: [partition], configs: [:]))
+        }
+        let result: Result<Void, MetadataError> = try cluster.perform(on: 1) { core, done in
+            core.gateway.controller?.perform({ _ in MetadataDecision(commands, ()) }, done: done)
+        }
+        try result.get()
+        #expect(cluster.metadata(on: 1)?.topics.count == 50)
+    }
+
     /// After a restart the node learns from one metadata snapshot that the partition was created and that it is being reassigned to other
     /// nodes. Its replica is still a voter, and the partition needs it for a majority.
     @Test func aRestartedNodeOpensAReplicaThatIsBeingReassigned() throws {
