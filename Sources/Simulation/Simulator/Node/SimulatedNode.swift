@@ -42,6 +42,7 @@ final class SimulatedNode {
         private var wasReady = false
         /// The simulated time of each core's current deadline event. Events for other times are stale.
         var deadlines: [Int64?]
+        var spins = SpinCheck()
 
         init(_ environment: SimulatedEnvironment, _ node: Node, _ cores: [NodeCore], _ observers: [CoreObserver]) {
             self.environment = environment

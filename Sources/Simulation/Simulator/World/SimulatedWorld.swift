@@ -303,10 +303,10 @@ final class SimulatedWorld {
         let now = queue.now
         let next = alive.cores[core].turn(at: node.clock.now)
         trace.note("\(now) node \(node.index) core \(core): turn")
-        guard let next, let time = node.clock.worldTime(of: next) else { return alive.deadlines[core] = nil }
-        let due = max(time, now + 1)
+        let due = next.flatMap(node.clock.worldTime(of:)).map { max($0, now + 1) }
+        check { () throws(SimulationFailure) in try alive.spins.noteTurn(of: core, on: node.index, leavesWorkDue: due == now + 1) }
         alive.deadlines[core] = due
-        queue.post(at: due, .deadline(node.key, core: core, time: due))
+        if let due { queue.post(at: due, .deadline(node.key, core: core, time: due)) }
     }
 
     // MARK: - Starting and stopping nodes

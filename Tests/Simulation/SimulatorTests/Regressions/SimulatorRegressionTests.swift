@@ -29,6 +29,13 @@ import Testing
         #expect(budget.bytesUsed == 0)
     }
 
+    @Test func aCoreThatNeverPausesFailsTheRun() throws {
+        var spins = SpinCheck()
+        for turn in 0...2 * SpinCheck.turnsMax { try spins.noteTurn(of: 0, on: 0, leavesWorkDue: turn != SpinCheck.turnsMax) }
+        try spins.noteTurn(of: 1, on: 0, leavesWorkDue: false)
+        #expect(throws: SimulationFailure.self) { try spins.noteTurn(of: 0, on: 0, leavesWorkDue: true) }
+    }
+
     /// A node that starts with old metadata may recreate a deleted partition empty until it replays the deletion. That replica has a
     /// history of its own.
     @Test func theCheckersIgnoreADeletedPartition() throws {
