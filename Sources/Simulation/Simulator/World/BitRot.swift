@@ -75,6 +75,9 @@ struct BitRot {
     static func checkHealthyDisks(in world: SimulatedWorld) throws(SimulationFailure) {
         for node in world.nodes where node.index != world.bitRot?.victim && !node.disk.isDead {
             guard let problem = node.alive?.node.problems.all.first(where: { $0.kind == .damagedData }) else { continue }
+            // A damaged journal can lose a deletion whose files are gone. The node misses them until its metadata has caught up.
+            let offline: [RaftGroupID] = node.alive?.cores.flatMap(\.replication.closedReplicas.keys) ?? []
+            if node.hasLostHistory, !offline.isEmpty, offline.allSatisfy(world.isDeleted) { continue }
             throw SimulationFailure(.safety, "node \(node.index) has a healthy disk, but reports that \(problem.text)")
         }
     }
