@@ -12,10 +12,11 @@ from confluent_kafka import OFFSET_INVALID, Consumer, TopicPartition
 from harness.cluster import Cluster
 from harness.groups import KIP_848_LIBRARIES, Front, join
 from harness.members import Group
+from harness.mirror import Site
 from harness.node import Node, free_ports
 from harness.proxy import Proxy
 from harness.records import fresh
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=45)
@@ -72,6 +73,21 @@ def test_a_topic_recreated_while_coordinators_are_frozen_inherits_no_offsets(new
     for name in names:
         with contextlib.closing(Consumer({"bootstrap.servers": first.address, "group.id": name})) as consumer:
             assert consumer.committed([TopicPartition("orders", 0)], DEADLINE)[0].offset == OFFSET_INVALID
+
+
+def test_librdkafka_reads_a_recreated_topic_whose_leader_epoch_has_fallen(new_node: Callable[..., Node]) -> None:
+    node = new_node({"auto.create.topics.enable": False})
+    site = Site(node)
+    site.write(site.create("orders"), 1)
+    node.stop()
+    node.start()
+    with contextlib.closing(site.consumer("app", {"auto.offset.reset": "earliest", "topic.metadata.refresh.interval.ms": 200})) as consumer:
+        consumer.subscribe(["orders"])
+        assert consumer.poll(DEADLINE).offset() == 0
+        node.martlet("topics", "delete", "orders")
+        until("the partition is revoked", lambda: consumer.poll(0.05) is None and not consumer.assignment())
+        site.write(site.create("orders"), 1)
+        assert until("the new record arrives", lambda: [record.offset() for record in consumer.consume(1, 0.1) if not record.error()]) == [0]
 
 
 def test_librdkafka_ends_without_close_just_after_another_member_left(martlet: Node) -> None:

@@ -4,12 +4,14 @@ import Replication
 
 /// Raises a partition's leader epoch when clients insist on one that it has never had. There is one instance per core.
 ///
-/// That happens after a restore that nobody has declared. The Java client ignores metadata with a lower epoch than it has seen, and would
-/// retry for ever. A client may also lie, so it cannot choose the new epoch, and causes at most one election per replica and node start.
+/// That happens after a restore that nobody has declared, and after a topic is recreated. Clients ignore metadata with a lower epoch than
+/// they have seen, and would retry for ever. A client may also lie, so it cannot choose the new epoch, and causes at most one election per
+/// replica and node start.
 package final class FutureLeaderEpochs {
     /// Passes a claim to the partition's leader on another node.
     package var forward: (_ epoch: Int32, RaftGroupID, _ leader: NodeID) -> Void = { _, _, _ in }
     private var claims: [RaftGroupID: (term: Term, since: Instant)] = [:]
+    private var raised: Set<RaftGroupID> = []
 
     /// A replica that has only missed an election learns of it within this time.
     private static let patience: Duration = .seconds(2)
@@ -38,20 +40,25 @@ package final class FutureLeaderEpochs {
     package func raise(above epoch: Int32, in partition: Partition) {
         let state = partition.state
         let floor = Term(afterLossAt: state.environment.clock.wallTime)
-        guard partition.mayBeRolledBack, let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else {
+        guard !raised.contains(state.group), let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else {
             return
         }
         // A leader that was replaced without noticing must not depose its successor.
-        state.replica.confirmLeadership { isConfirmed in
+        state.replica.confirmLeadership { [weak self] isConfirmed in
             guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: floor) else { return }
-            partition.mayBeRolledBack = false
+            self?.raised.insert(state.group)
+            let restoreAdvice =
+                " If the cluster was restored from a backup instead, its transactional producers are not fenced: stop all nodes, "
+                + "and run `martlet cluster recover --execute --restored DATA_DIR` on each."
             state.environment.log(
                 .warning,
                 "\(state.name): a client knows leader epoch \(epoch), but the partition has only reached \(leadership.epoch), so the epoch "
-                    + "is raised. If the cluster was restored from a backup, its transactional producers are not fenced: stop all nodes, "
-                    + "and run `martlet cluster recover --execute --restored DATA_DIR` on each")
+                    + "is raised. That is expected if the topic was recreated.\(partition.mayBeRolledBack ? restoreAdvice : "")")
         }
     }
 
-    func forget(_ group: RaftGroupID) { claims[group] = nil }
+    func forget(_ group: RaftGroupID) {
+        claims[group] = nil
+        raised.remove(group)
+    }
 }

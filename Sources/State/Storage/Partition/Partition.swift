@@ -22,8 +22,8 @@ package final class Partition {
     var activeArchiver: (any PartitionArchiving)?
     /// The terms up to this one may have been used in a history that a restore has discarded.
     private(set) var lostTermMax = Term.zero
-    /// Whether the replica is older than this process, and `FutureLeaderEpochs` has not raised its leader epoch yet.
-    var mayBeRolledBack = false
+    /// Whether the replica is older than this process.
+    private(set) var mayBeRolledBack = false
     /// The last entry that dropped aborted transactions because all members had compacted their records away.
     package internal(set) var snapshotOnlyThrough = LogIndex.zero
 

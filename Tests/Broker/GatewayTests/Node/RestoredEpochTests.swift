@@ -8,7 +8,7 @@ import Testing
 
 @testable import Storage
 
-/// Leader epochs when all nodes have started from their disks, which may be snapshots.
+/// Leader epochs that have fallen, because all nodes have started from snapshots or the topic was recreated.
 @Suite final class RestoredEpochTests: PartitionScript {
     init() throws {
         super.init(try ClusterFixture(nodes: 3))
@@ -60,9 +60,15 @@ import Testing
         #expect(epoch >= 0 && epoch < 50)
     }
 
+    @Test(arguments: [1, 2] as [Int32])
+    func aClientThatKnowsTheEpochOfADeletedTopicGetsAHigherOne(node: Int32) throws {
+        try fetch(withEpoch: 1, from: node)
+        #expect(epoch > 1)
+        try write("b", "2")
+        #expect(try committed(on: 1) == ["a=1", "b=2"])
+    }
+
     @Test func aClientCanNeitherUseUpTheEpochsNorRepeatTheElection() throws {
-        try fetch(withEpoch: 50)
-        #expect(epoch == 0, "a partition that is younger than its nodes was not restored")
         try restart()
         let before = epoch
         try fetch(withEpoch: .max - 1)
