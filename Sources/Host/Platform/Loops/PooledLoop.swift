@@ -16,6 +16,7 @@ package final class PooledLoop: EventLoop {
     /// The thread that is running the loop, or 0.
     private let thread = Atomic<pthread_t>(0)
     private let sockets = Mutex(Sockets())
+    private let backlog = Mutex(ReadBacklog<PooledChannel>())
 
     init(_ index: Int, scheduler: LoopScheduler) { (self.index, self.scheduler) = (index, scheduler) }
 
@@ -60,6 +61,21 @@ package final class PooledLoop: EventLoop {
                 channel.fail(error)
             }
         }
+    }
+
+    /// Calls the channel's ``PooledChannel/resumeReading()`` after those that already wait.
+    func scheduleRead(of channel: PooledChannel) {
+        if backlog.withLock({ $0.add(channel, at: .now()) }) { execute(readSlice) }
+    }
+
+    private func readSlice() {
+        var now = NIODeadline.now()
+        let end = backlog.withLock { $0.endOfSlice(beginningAt: now) }
+        while now < end, let channel = backlog.withLock({ $0.take() }) {
+            channel.resumeReading()
+            now = .now()
+        }
+        if backlog.withLock({ $0.endSlice(at: now) }) { execute(readSlice) }
     }
 
     /// Closes all sockets, without waiting for their handlers.

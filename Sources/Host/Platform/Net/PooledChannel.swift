@@ -19,8 +19,9 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         package init(readBytesMin: Int, unsentBytesMax: Int) { (self.readBytesMin, self.unsentBytesMax) = (readBytesMin, unsentBytesMax) }
     }
 
-    // After this many system calls, the loop's other sockets and tasks get their turn.
+    // After this many system calls or bytes, the loop's other sockets and tasks get their turn.
     private static let readsMax = 4
+    private static let readBytesMax = 64 << 10
     private static let sendsMax = 16
 
     package let socket: ConnectedSocket
@@ -89,6 +90,11 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         receive()
     }
 
+    func resumeReading() {
+        isReadScheduled = false
+        receive()
+    }
+
     func fail(_ error: any Error) {
         pipeline.syncOperations.fireErrorCaught(error)
         close0(error: error, mode: .all, promise: nil)
@@ -107,10 +113,7 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     private func scheduleRead() {
         guard canRead, !isReadScheduled else { return }
         isReadScheduled = true
-        loop.execute {
-            self.isReadScheduled = false
-            self.receive()
-        }
+        loop.scheduleRead(of: self)
     }
 
     private func receive() {
@@ -124,8 +127,11 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         let pipeline = pipeline.syncOperations
         var failure: (any Error)?
         do {
-            for _ in 0..<Self.readsMax where isActive && mayHaveBytes {
-                if let bytes = try readOnce() { pipeline.fireChannelRead(NIOAny(bytes)) }
+            var total = 0
+            for _ in 0..<Self.readsMax where isActive && mayHaveBytes && total < Self.readBytesMax {
+                guard let bytes = try readOnce() else { continue }
+                total += bytes.readableBytes
+                pipeline.fireChannelRead(NIOAny(bytes))
             }
         } catch {
             failure = error
