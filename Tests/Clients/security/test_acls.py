@@ -121,11 +121,18 @@ def test_every_repeated_option_counts(node: Node) -> None:
     listed = acls(node, "list", "--topic", topic).lower()
     assert all(word in listed for word in ("read", "write", "create", "alter", "delete", "10.0.0.1", "10.0.0.2")), listed
     assert "*" not in listed, "--host must replace its default"
-    assert "nothing is allowed or denied" in acls(node, "add", "alice", "--deny", "", "--topic", topic, status=64)
+    assert "an empty value is not an operation" in acls(node, "add", "alice", "--allow", "all", "--deny", "", "--topic", topic, status=64)
 
 
 @pytest.mark.parametrize(
-    "command", ["quotas remove --principal a --principal b", "cluster configure --node 1 --node 2", "transactions abort --topic t --partition 0 --partition 1"]
+    "command",
+    [
+        "quotas remove --principal a --principal b",
+        "cluster configure --node 1 --node 2",
+        "transactions abort --topic t --partition 0 --partition 1",
+        "topics delete-records t --before-offset 2 --before-offset 9",
+        "groups redrive g --key a --key b",
+    ],
 )
 def test_a_repeated_option_for_one_value_is_rejected(node: Node, command: str) -> None:
     assert "is given more than once" in node.martlet(*command.split(), status=64)

@@ -21,8 +21,8 @@ struct RedriveGroup: AsyncParsableCommand {
     @Option(name: .customLong("topic"), help: ArgumentHelp("Only records of this topic; may be repeated.", valueName: "topic[:p,...]"))
     var topics: [TopicSelection] = []
     @Option(name: .customLong("offset"), help: "Only the record with this original offset; may be repeated.") var offsets: [Int64] = []
-    @Option(help: "Only dead letters with this key.") var key: String?
-    @Option(help: ArgumentHelp("Only dead letters whose value contains this text.", valueName: "text")) var contains: String?
+    @Option(help: "Only dead letters with this key.") var key: [String] = []
+    @Option(help: ArgumentHelp("Only dead letters whose value contains this text.", valueName: "text")) var contains: [String] = []
     @Option(parsing: .unconditional, help: ArgumentHelp("Only records that failed at or after this time, such as -2h.", valueName: "time"))
     var from: String?
     @Option(parsing: .unconditional, help: ArgumentHelp("Only records that failed before this time.", valueName: "time")) var until: String?
@@ -39,6 +39,8 @@ struct RedriveGroup: AsyncParsableCommand {
 
     func validate() throws {
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
+        try requireSingleValue(key, of: "--key")
+        try requireSingleValue(contains, of: "--contains")
         if max ?? 1 < 1 || rate ?? 1 < 1 { throw ValidationError("--max and --rate must be 1 or more") }
         do { _ = try bounds() } catch let invalid as InvalidArgument { throw ValidationError(invalid.description) }
     }
@@ -48,7 +50,7 @@ struct RedriveGroup: AsyncParsableCommand {
     func run() async throws {
         var options = DeadLetterRedrive.Options()
         (options.deadLetterTopic, options.bounds, options.copyTopic) = (deadLetterTopic, try bounds(), copyExpiredTo)
-        (options.topics, options.offsets, options.key, options.text) = (topics, Set(offsets), key, contains)
+        (options.topics, options.offsets, options.key, options.text) = (topics, Set(offsets), key.first, contains.first)
         (options.max, options.rate, options.isForced, options.executes) = (max, rate, force, execute)
         try await cluster.withClient { client in
             let redrive = DeadLetterRedrive(of: group, options, client)

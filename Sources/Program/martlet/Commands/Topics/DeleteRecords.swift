@@ -24,12 +24,13 @@ struct DeleteRecords: AsyncParsableCommand {
 
     @Argument(help: ArgumentHelp("Topics, or some of their partitions.", valueName: "topic[:p,...]")) var topics: [TopicSelection]
 
-    @Option(help: ArgumentHelp("Delete the records before this offset.", valueName: "offset")) var beforeOffset: Int64?
+    @Option(help: ArgumentHelp("Delete the records before this offset.", valueName: "offset")) var beforeOffset: [Int64] = []
 
     @Option(
-        parsing: .unconditional, help: ArgumentHelp("Delete the records before this time, such as 2026-11-22T10:00:00Z.", valueName: "time")
+        parsing: .unconditionalSingleValue,
+        help: ArgumentHelp("Delete the records before this time, such as 2026-11-22T10:00:00Z.", valueName: "time")
     )
-    var beforeTime: String?
+    var beforeTime: [String] = []
 
     @Flag(help: "Delete all records.") var all = false
 
@@ -50,7 +51,9 @@ struct DeleteRecords: AsyncParsableCommand {
     }
 
     private func bound() throws -> RecordDeletion.Bound {
-        switch (beforeOffset, beforeTime, all) {
+        try requireSingleValue(beforeOffset, of: "--before-offset")
+        try requireSingleValue(beforeTime, of: "--before-time")
+        switch (beforeOffset.first, beforeTime.first, all) {
         case (nil, nil, true): return .all
         case (let offset?, nil, false):
             guard offset >= 0 else { throw ValidationError("--before-offset \(offset): expected 0 or more") }
