@@ -59,6 +59,8 @@ struct LinkContext {
         ask(nodes.map { ($0, call) }, timeout: timeout, done: done)
     }
 
+    func coversAllGroups(_ shards: [RaftGroupID]) -> Bool { Set(shards).isSuperset(of: image.shards?.groups ?? []) }
+
     /// Asks the partitions' leaders. A partition without a responding leader is missing from the result.
     func progress(of groups: [RaftGroupID], link: String, timeout: Duration? = nil, done: @escaping (LinkProgress) -> Void) {
         var byNode: [NodeID: [RaftGroupID]] = [:]

@@ -91,7 +91,7 @@ final class LinkSource {
             var seen: Set<Name> = []
             var all = LinkGroups(remaining: parts.flatMap(\.remaining), failure: parts.compactMap(\.failure).first)
             all.groups = parts.flatMap(\.groups).filter { seen.insert(Name($0.name)).inserted }.sorted { Name($0.name) < Name($1.name) }
-            if all.failure == nil, !Set(parts.flatMap(\.shards)).isSuperset(of: context.image.shards?.groups ?? []) {
+            if all.failure == nil, !context.coversAllGroups(parts.flatMap(\.shards)) {
                 all.failure = "some group coordinators have not reported"
             }
             done(all)

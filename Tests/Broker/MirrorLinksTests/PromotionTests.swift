@@ -137,6 +137,14 @@ import Testing
         #expect(try pair.offset(on: mirror) == min(offset, 10))
     }
 
+    @Test func aRepeatedForcedPromotionLowersALateCommitToThePromotionOffset() throws {
+        pair.unreachable = ["source"]
+        try pair.succeed(.promotion { $0.isForced = true })
+        #expect(try pair.produce(2, on: mirror) == 10 && pair.commit(14, on: mirror) == .none)
+        let codes: [String] = try pair.succeed(.promotion { $0.isForced = true }).findings.map(\.code)
+        #expect(try codes.contains("offsets-lowered") && pair.offset(on: mirror) == 10)
+    }
+
     @Test func aFailbackSavesWhatTheForcedPromotionHasLost() throws {
         pair.unreachable = ["source"]
         try pair.produce(4, on: source)

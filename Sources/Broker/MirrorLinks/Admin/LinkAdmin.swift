@@ -116,8 +116,8 @@ struct LinkAdmin {
     }
 
     /// Repeats a check that has not succeeded yet, or responds that the work continues.
-    func retry(_ waitsFor: String, _ check: @escaping () -> Void) {
-        guard context.now < deadline else { return respond(MirrorReply(.requestTimedOut, "\(waitsFor); the nodes continue by themselves")) }
+    func retry(_ waitsFor: String, advice: String = "the nodes continue by themselves", _ check: @escaping () -> Void) {
+        guard context.now < deadline else { return respond(MirrorReply(.requestTimedOut, "\(waitsFor); \(advice)")) }
         context.after(context.limits.pollInterval * 4, check)
     }
 

@@ -221,6 +221,11 @@ struct LinkFindings {
         text += ", and whatever the source has accepted since the last contact"
         if let age = partitions.map(\.report.lagMilliseconds).max(), age >= 1000 { text += ", up to \(age / 1000) s before the promotion" }
         var findings = [MirrorFinding(.warning, "estimated-loss", text)]
+        if !lacking.isEmpty {
+            let text = "a running consumer that started at the latest offset may be past the copied records, and then skips new ones"
+            let remedy = "Stop such consumers first, or reset them to the promotion offsets in `martlet mirror status \(link) --partitions`"
+            findings.append(MirrorFinding(.warning, "consumers-past-copy", text, remedy: remedy))
+        }
         let open = partitions.filter { $0.report.stage == .promoted ? !$0.report.aborted.isEmpty : $0.report.openTransactions > 0 }
         if !open.isEmpty {
             let text = "the forced promotion aborts the open transactions of \(Phrase.list(open.map(\.name)))"

@@ -79,8 +79,10 @@ struct LinkPromotion {
             findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
-            UncopiedOffsets(context: context, topics: topics.filter(\.state.phase.followsSource).map(\.name)).lowerOnAllNodes { offsets in
-                admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, offsets + missing) }
+            let offsets = UncopiedOffsets(context: context, topics: topics.filter(\.state.phase.followsSource).map(\.name))
+            offsets.lowerOnAllNodes { lowered, isComplete in
+                let unchecked: [MirrorFinding] = isComplete ? [] : [UncopiedOffsets.checkedLate]
+                admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, lowered + unchecked + missing) }
             }
         }
     }
@@ -96,14 +98,23 @@ struct LinkPromotion {
         context.progress(of: promoted) { progress in
             if wait(for: promoted.filter { !progress.isWritable($0) }, "not all partitions accept writes yet in") { return }
             if wait(for: promoted.filter { $0.state.groupRule == .all }, "promoted, but still copying the final offsets of") { return }
-            let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
-            let losses = LinkFindings(link: name, topics: promoted, progress: progress).losses
-            let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
-            admin.respond(
-                MirrorReply(
-                    failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)",
-                    topics: done.map(\.name),
-                    findings: LinkFindings(link: name, topics: failed).history + losses + findings))
+            let forced: [String] = promoted.filter { $0.state.phase == .forced && !$0.state.isReversed }.map(\.name)
+            UncopiedOffsets(context: context, topics: forced).lowerOnAllNodes { lowered, isComplete in
+                guard isComplete else {
+                    let text = "promoted, but not all groups' offsets are checked"
+                    return admin.retry(text, advice: "repeat the command") { awaitEnd(of: requested, findings + lowered) }
+                }
+                respond(about: topics, LinkFindings(link: name, topics: promoted, progress: progress).losses + findings + lowered)
+            }
         }
+    }
+
+    private func respond(about topics: [LinkedTopic], _ findings: [MirrorFinding]) {
+        let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
+        let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
+        admin.respond(
+            MirrorReply(
+                failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)", topics: done.map(\.name),
+                findings: LinkFindings(link: name, topics: failed).history + findings))
     }
 }

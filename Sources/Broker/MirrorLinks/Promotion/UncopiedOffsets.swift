@@ -6,7 +6,7 @@ import KafkaProtocol
 import Mirror
 import PeerCalls
 
-/// Lowers committed offsets to the end of the copy, before a forced promotion.
+/// Lowers committed offsets to the end of the copy, before and after a forced promotion.
 ///
 /// A group may commit an offset that only the source has reached, such as the latest one. After the promotion new records get the offsets
 /// below it, and the group would skip them.
@@ -14,23 +14,19 @@ struct UncopiedOffsets {
     let context: LinkContext
     let topics: [String]
 
-    /// - Parameter done: gets what the operator must know.
-    func lowerOnAllNodes(done: @escaping ([MirrorFinding]) -> Void) {
-        guard !topics.isEmpty else { return done([]) }
+    /// - Parameter done: gets what the operator must know, and whether all groups were checked.
+    func lowerOnAllNodes(done: @escaping ([MirrorFinding], _ isComplete: Bool) -> Void) {
+        guard !topics.isEmpty else { return done([], true) }
         context.askAll(LowerOffsetsCall(topics: topics), timeout: context.limits.requestTimeout) { parts in
-            var findings: [MirrorFinding] = []
             let groups: [String] = parts.flatMap(\.groups).sorted()
-            if !groups.isEmpty {
-                let text = "these groups were past the copied records, and now continue at their end: \(Phrase.list(groups))"
-                findings.append(MirrorFinding(.warning, "offsets-lowered", text))
-            }
-            if !Set(parts.flatMap(\.shards)).isSuperset(of: context.image.shards?.groups ?? []) {
-                let text = "not all groups could be checked, and one that has committed past the copied records would skip new ones"
-                let remedy = "Before producers start, compare the offsets in `martlet groups describe` with the log ends"
-                findings.append(MirrorFinding(.warning, "offsets-unchecked", text, remedy: remedy))
-            }
-            done(findings)
+            let text = "these groups' committed offsets were past the copied records, and are now at their end: \(Phrase.list(groups))"
+            done(groups.isEmpty ? [] : [MirrorFinding(.warning, "offsets-lowered", text)], context.coversAllGroups(parts.flatMap(\.shards)))
         }
+    }
+
+    static var checkedLate: MirrorFinding {
+        let text = "some groups were checked only after the promotion: one whose offset new records had already reached has skipped them"
+        return MirrorFinding(.warning, "offsets-checked-late", text, remedy: "If producers were running, see `martlet groups history`")
     }
 
     /// Covers the groups that this node coordinates. It reads the ends after the offsets, so a consumer's progress is never past them.
@@ -58,9 +54,10 @@ struct UncopiedOffsets {
         var lowered: CopiedOffsets = [:]
         for topic in group.offsets.topics {
             for entry in topic.partitions {
-                guard let record = image.partition(topic.name, entry.partition), let end = progress[record.group]?.end,
-                    entry.offset.offset > end
+                guard let record = image.partition(topic.name, entry.partition), let report = progress[record.group],
+                    entry.offset.offset > report.end
                 else { continue }
+                let end: Int64 = report.promotionOffset ?? report.end
                 lowered[GroupPartition(topic: topic.name, partition: entry.partition)] = CopiedOffset(end, metadata: entry.offset.metadata)
             }
         }
