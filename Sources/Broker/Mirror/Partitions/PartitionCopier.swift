@@ -42,6 +42,8 @@ final class PartitionCopier {
     private var sourceOffsets: (start: Int64, end: Int64)?
     private var sourceStableEnd: Int64 = 0
     private var isConfirmedByFetcher = false
+    /// The fetch responses since the last one that was accepted.
+    private var unusedResponses = 0
     private var samples = LagSamples(completeAt: 0)
     private(set) var copiedBytes: Int64 = 0
 
@@ -58,6 +60,9 @@ final class PartitionCopier {
 
     /// The source's high watermark and last stable offset; nil unless the copy is following.
     var sourceEnds: (end: Int64, stableEnd: Int64)? { isFollowing ? sourceOffsets.map { ($0.end, sourceStableEnd) } : nil }
+
+    /// Whether the next fetch may ignore the rate limit, because consumers need the source's end. A failing partition loses that right.
+    var needsSourceEnd: Bool { !isFollowing && unusedResponses < 3 }
 
     var isCatchingUp: Bool { fetcher?.isLive != true && (sourceEnds?.end ?? 0) > log.endOffset }
 
@@ -237,6 +242,7 @@ final class PartitionCopier {
 
     func receive(_ data: FetchResponse.PartitionData, sentAt: Int64) {
         guard attempt == partition.attempt else { return reset() }
+        unusedResponses += 1
         if data.errorCode == .offsetOutOfRange { return explainOutOfRange() }
         guard data.errorCode.isNone else { return fail(SourceFailure(data.errorCode, to: .fetch).description) }
         partition.noteSourceEnd(data.highWatermark)
@@ -289,7 +295,7 @@ final class PartitionCopier {
         sampleIdleTime()
         for batch in batches { guard enqueue(batch) else { return } }
         partition.directWrites.noteSourceEnd(offsets.end, resumes: sourceOffsets == nil, at: partition.now)
-        (sourceOffsets, isConfirmedByFetcher) = (offsets, true)
+        (sourceOffsets, isConfirmedByFetcher, unusedResponses) = (offsets, true, 0)
         samples.note(sourceEnd: offsets.end, at: sentAt)
         if pending.isEmpty { partition.succeed() }
         chooseFetcher(hasCaughtUp: cursor.offset >= offsets.end)

@@ -65,8 +65,10 @@ final class SourceFetcher {
         if let rate = link.rate {
             // Live partitions may run further into debt, so a backlog gets only what they leave.
             let wait = host.rates.debt(of: link.name, at: host.runtime.now) - .seconds(isLive ? 2 : 0)
-            guard wait <= .zero else { return host.requestPass(at: host.runtime.now + wait) }
-            bytesMax = min(bytesMax, Int(max(1, rate / 10)))
+            guard wait <= .zero || changed.contains(where: { members[$0]?.copier.needsSourceEnd == true }) else {
+                return host.requestPass(at: host.runtime.now + wait)
+            }
+            bytesMax = wait > .zero ? 1 : min(bytesMax, Int(max(1, rate / 10)))
         }
         send(nextRequest(bytesMax: Int32(clamping: bytesMax)))
     }
