@@ -175,6 +175,11 @@ package struct DeliveryTable: Hashable, Sendable {
     package var groups: [Name] { states.keys.sorted() }
     package subscript(group: Name) -> DeliveryState? { states[group] }
 
+    /// On a mirror, a group may start at an offset that only the source has reached.
+    package mutating func lowerStarts(to logEnd: Int64) {
+        for (group, state) in states where state.end > logEnd { states[group]?.end = logEnd }
+    }
+
     package mutating func replay(_ command: DeliveryCommand) {
         let (group, epoch) = (command.group, command.epoch)
         let stored = states[group]?.epoch

@@ -63,16 +63,40 @@ def test_a_forced_promotion_counts_the_uncopied_records_and_names_a_torn_transac
     assert [record.place for record in link.target.records(topic, 2)] == [(0, 0), (1, copied + 1)]
 
 
-def test_a_new_share_group_starts_at_the_sources_latest_offset(new_node: Callable[..., Node]) -> None:
-    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+def test_the_rate_limit_does_not_delay_the_latest_offset_after_a_restart_of_the_source(new_node: Callable[..., Node]) -> None:
+    source, target = new_node(SETTINGS), new_node(SETTINGS)
+    link = Link(Site(source), Site(target))
+    topic = link.source.create(link.name)
+    link.source.run("bench", "produce", "--topic", topic, "--records", str(RECORDS), "--batch-bytes", "900000")
+    link.create("--rate", "2000")
+    with Wire(target.host, target.port) as wire:
+        link.wait("the copy begins", lambda: wire.fetch(topic, 0, 0)[2])
+        source.kill()
+        source.start()
+        time.sleep(2)
+        link.wait("the latest offset is the source's", lambda: wire.list_offset(topic, 0, -1)[2] == RECORDS)
+        assert wire.fetch(topic, 0, 0)[1] < RECORDS // 2
+
+
+@pytest.mark.parametrize("event", ["restart", "forced promotion"])
+def test_a_new_share_group_gets_exactly_the_records_after_its_join(new_node: Callable[..., Node], event: str) -> None:
+    source, target = new_node(SETTINGS), new_node(SETTINGS)
+    link = Link(Site(source), Site(target))
     topic = link.source.create(link.name)
     link.source.run("bench", "produce", "--topic", topic, "--records", str(RECORDS))
-    link.create("--rate", "100000")
-    producer = link.source.producer()
+    link.create("--rate", "20000")
     with contextlib.closing(Worker("java", link.target.address, link.name, topic)) as worker:
-        link.wait("the group fetches", lambda: link.states("groups") == {link.name: "moved"})
-        time.sleep(2)
+        link.wait("the group has its start", lambda: str(RECORDS) in link.target.run("groups", "describe", link.name, status=None).stdout.split())
         assert not worker.values
+    if event == "restart":
+        link.source.write(topic, 10)
+        target.kill()
+        target.start()
         link.run("update", "--rate", "0")
-        link.wait("a new record is delivered", lambda: link.source.write(topic, 1, producer=producer) and worker.values)
-        assert not [value for value in worker.values if not value.startswith("value")]
+    else:
+        source.kill()
+        assert "consumers-past-copy" in link.run("promote", "--force", "--execute", "--output", "json")
+        link.target.write(topic, 10)
+    with contextlib.closing(Worker("librdkafka", link.target.address, link.name, topic)) as worker:
+        link.wait("the new records are delivered", lambda: len(worker.values) >= 10)
+        assert len(set(worker.values)) == 10 and all(value.startswith("value") for value in worker.values)

@@ -30,8 +30,6 @@ final class SharePartitionLeader {
     private(set) var isStopped = false
 
     private unowned let host: ShareLeaders
-    /// Where a new group starts. A mirror may have yet to copy that far.
-    private var latestAtJoin: Int64?
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private var windows = WindowCache()
     private var waiters = Deque<Waiter>()
@@ -229,10 +227,7 @@ final class SharePartitionLeader {
         let end = partition.offsets.upperBound
         switch settings.offsetReset {
         case .earliest: start(at: .success(partition.offsets.lowerBound))
-        case .latest:
-            if let latest = partition.latestOffset { latestAtJoin = min(latestAtJoin ?? latest, latest) }
-            guard let latestAtJoin, latestAtJoin <= end else { return start(at: .failure(.endUnknown)) }
-            start(at: .success(latestAtJoin))
+        case .latest: start(at: partition.latestOffset.map(Result.success) ?? .failure(.endUnknown))
         case .byDuration(let milliseconds):
             let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
             host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in

@@ -52,7 +52,7 @@ package struct ShareStateServer {
         shares.confirmLeadership(since: shares.lastEntry) { isLeading in
             guard isLeading, let shares = host.engine.shares(of: request.partition) else { return done(.failure(.notLeaderOrFollower)) }
             let leader = host[Name(request.group), request.partition]
-            let lowered = { (offset: Int64) in max(-1, min(offset, shares.offsets.upperBound)) }
+            let lowered = { (offset: Int64) in max(-1, min(offset, shares.latestOffset ?? shares.offsets.upperBound)) }
             switch request.operation {
             case .initialize where leader != nil: done(.success(ShareStateResult()))
             case .initialize(let epoch, let offset): change(.create(startOffset: lowered(offset)), epoch, for: request, in: shares, done)

@@ -70,6 +70,9 @@ struct ShareCommand: PartitionCommand {
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, payload: payload) }
 
+    /// Call it when a mirror stops copying, because new records will get the offsets after its log end.
+    static func lowerStarts(to logEnd: Int64, in partition: PartitionState) { partition[shares: WriteKey()].lowerStarts(to: logEnd) }
+
     func replay(in partition: PartitionState) {
         let before = partition.image.shares[command.group]?.byteCount ?? 0
         partition[shares: WriteKey()].replay(command)

@@ -27,6 +27,7 @@ struct MirrorCommand: PartitionCommand {
 
     func replay(_ entry: LogEntry, in partition: PartitionState) {
         if progress.isCopying, !partition.image.mirror.isActive { begin(partition.log) }
+        if progress.phase == .cutOff { ShareCommand.lowerStarts(to: progress.promotionOffset, in: partition) }
         if progress.phase == .promoted { partition.log.beginEpoch(entry.term.leaderEpoch) }
         partition[mirror: WriteKey()].replace(progress)
         partition.requireFeatureLevel(FeatureLevel.mirrors)
