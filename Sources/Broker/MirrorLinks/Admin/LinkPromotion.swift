@@ -74,7 +74,8 @@ struct LinkPromotion {
             var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
             uncopied += target.session.topics.findings.filter { $0.code == "schemas-not-copied" }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
-            var findings = words.losses + missing
+            let uncounted = words.leaderless.map { MirrorFinding(.warning, $0.code, "\($0.text), so the loss may be larger") }
+            var findings = words.losses + uncounted + missing
             let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
             findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
@@ -82,6 +83,8 @@ struct LinkPromotion {
             let offsets = UncopiedOffsets(context: context, topics: topics.filter(\.state.phase.followsSource).map(\.name))
             offsets.lowerOnAllNodes { lowered, isComplete in
                 let unchecked: [MirrorFinding] = isComplete ? [] : [UncopiedOffsets.checkedLate]
+                // The reply may be lost, and a repeated request cannot find this out.
+                for finding in lowered + unchecked { context.log(.warning, link: name, finding.text) }
                 admin.change(topics, PhaseRules.force) { awaitEnd(of: topics, lowered + unchecked + missing) }
             }
         }

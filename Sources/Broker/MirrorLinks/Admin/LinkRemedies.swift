@@ -162,6 +162,9 @@ struct LinkRemedies {
         let (name, image, filter, topics) = (name, context.image, target.filter, target.topics)
         let deleted = filter.select(image.mirrors.ledger(of: name).deletedTopics.keys.filter { image.topics[$0] == nil }.sorted())
         context.progress(of: topics) { progress in
+            if let unknown = LinkFindings(link: name, topics: topics, progress: progress).leaderless.first {
+                return admin.respond(MirrorReply(.requestTimedOut, "\(unknown.text): run `martlet cluster status`"))
+            }
             let stopped = topics.filter { $0.state.phase == .copying && progress.of($0).contains { $0?.stage == .stopped } }
             let names = stopped.map(\.name) + deleted
             guard !names.isEmpty else { return admin.respond(MirrorReply(.none, "no partition has stopped, and no topic was deleted")) }

@@ -22,6 +22,10 @@ import Testing
         #expect(missing.isEmpty)
     }
 
+    @Test(arguments: [5029, 5129] as [UInt64]) func aRecopyWaitsForAPartitionWithoutALeader(seed: UInt64) {
+        #expect(run(seed) != nil)
+    }
+
     @Test func aSeedAlwaysGivesTheSameTrace() {
         #expect(run(24)?.traceHash == run(24)?.traceHash)
     }
