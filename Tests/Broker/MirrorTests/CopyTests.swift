@@ -197,15 +197,16 @@ import Testing
         #expect(try mirror.node.environment.disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
     }
 
-    @Test func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion() throws {
+    @Test(arguments: [false, true]) func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion(keepsEpoch: Bool) throws {
         for _ in 0..<10 { try source.append(batch(10)) }
         mirror.settings.bytesPerSecond = 100
         try mirror.enter(.copying)
         #expect(try mirror.report.sourceEndOffset == 100)
         source.log.removeLast(5)
-        source.elect(epoch: 41)
+        if keepsEpoch { source.isDown = true } else { source.elect(epoch: 41) }
         mirror.settings.bytesPerSecond = 0
         try mirror.enter(.copying)
+        source.isDown = false
         try mirror.run(for: .seconds(3))
         #expect(try mirror.report.lag == 0)
         try mirror.promote()

@@ -58,8 +58,8 @@ final class MirroredPartition {
     /// Only one change of the progress is in flight, so each builds on the committed one.
     private(set) var isLogging = false
     private(set) var pause: RetryPause
-    /// The source's leader epoch when it last reported ``sourceEnd``.
-    private var sourceEndEpoch: Int32 = -1
+    /// The source's leader epoch, and the attempt, in which it last reported ``sourceEnd``.
+    private var sourceEndOrigin: (epoch: Int32, attempt: Int) = (-1, 0)
     private var isLookingUp = false
     private var lookUpAt = Instant.origin
     private var alarm: Instant?
@@ -149,12 +149,12 @@ final class MirroredPartition {
         }
     }
 
-    func noteSourceEnd(_ end: Int64) { if end >= sourceEnd ?? 0 { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) } }
+    func noteSourceEnd(_ end: Int64) { if end >= sourceEnd ?? 0 { replaceSourceEnd(with: end) } }
 
-    /// Whether ``sourceEnd`` is from an earlier leader of the source, and the current one has not reached it.
-    var isSourceEndInDoubt: Bool { sourceEnd != nil && (source?.epoch ?? -1) > sourceEndEpoch }
+    /// Whether ``sourceEnd`` is from an earlier leader or process of the source, and the current one has not reached it.
+    var isSourceEndInDoubt: Bool { sourceEnd != nil && (source?.epoch ?? -1, attempt) > sourceEndOrigin }
 
-    func replaceSourceEnd(with end: Int64) { (sourceEnd, sourceEndEpoch) = (end, sourceEpochMax) }
+    func replaceSourceEnd(with end: Int64) { (sourceEnd, sourceEndOrigin) = (end, (sourceEpochMax, attempt)) }
 
     /// Starts again from the lookup, after a pause.
     func fail(_ text: String) {
