@@ -5,7 +5,7 @@ import Replication
 /// Raises a partition's leader epoch when clients insist on one that it has never had. There is one instance per core.
 ///
 /// That happens after a restore that nobody has declared, and after a topic is recreated. Clients ignore metadata with a lower epoch than
-/// they have seen, and would retry for ever. A client may also lie, so it cannot choose the new epoch, and causes at most one election per
+/// they have seen, and would retry for ever. A client may also lie, so the new epoch is bounded, and it causes at most one election per
 /// replica and node start.
 package final class FutureLeaderEpochs {
     /// Passes a claim to the partition's leader on another node.
@@ -17,6 +17,8 @@ package final class FutureLeaderEpochs {
     private static let patience: Duration = .seconds(2)
     /// A client that is stuck retries sooner than this.
     private static let claimAgeMax: Duration = .seconds(60)
+    /// Other clients may know of this many later elections in the deleted partition.
+    private static let recreationStep: UInt64 = 1000
 
     /// Examines the current leader epoch in a client's request.
     func note(_ epoch: Int32?, in partition: Partition) {
@@ -43,9 +45,11 @@ package final class FutureLeaderEpochs {
         guard !raised.contains(state.group), let leadership = state.leadership, epoch > leadership.epoch, epoch <= floor.leaderEpoch else {
             return
         }
+        // A small step leaves room for the topic's next recreation.
+        let term = partition.mayBeRolledBack ? floor : min(floor, Term(UInt64(epoch) + Self.recreationStep))
         // A leader that was replaced without noticing must not depose its successor.
         state.replica.confirmLeadership { [weak self] isConfirmed in
-            guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: floor) else { return }
+            guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: term) else { return }
             self?.raised.insert(state.group)
             let restoreAdvice =
                 " If the cluster was restored from a backup instead, its transactional producers are not fenced: stop all nodes, "

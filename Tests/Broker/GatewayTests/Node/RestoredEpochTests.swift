@@ -63,7 +63,7 @@ import Testing
     @Test(arguments: [1, 2] as [Int32])
     func aClientThatKnowsTheEpochOfADeletedTopicGetsAHigherOne(node: Int32) throws {
         try fetch(withEpoch: 1, from: node)
-        #expect(epoch > 1)
+        #expect(epoch == 1001)
         try write("b", "2")
         #expect(try committed(on: 1) == ["a=1", "b=2"])
     }
