@@ -121,7 +121,7 @@ def test_every_repeated_option_counts(node: Node) -> None:
     listed = acls(node, "list", "--topic", topic).lower()
     assert all(word in listed for word in ("read", "write", "create", "alter", "delete", "10.0.0.1", "10.0.0.2")), listed
     assert "*" not in listed, "--host must replace its default"
-    assert "an empty value is not an operation" in acls(node, "add", "alice", "--allow", "all", "--deny", "", "--topic", topic, status=64)
+    assert "an empty value is not an operation" in acls(node, "add", "alice", "--allow", "all", "--deny", ",", "--topic", topic, status=64)
 
 
 @pytest.mark.parametrize(
@@ -131,6 +131,7 @@ def test_every_repeated_option_counts(node: Node) -> None:
         "cluster configure --node 1 --node 2",
         "transactions abort --topic t --partition 0 --partition 1",
         "topics delete-records t --before-offset 2 --before-offset 9",
+        "groups reset-offsets g --topic t --to-offset 1 --to-offset 2",
         "groups redrive g --key a --key b",
     ],
 )

@@ -75,7 +75,7 @@ struct AclOptions: ParsableArguments {
     }
 
     private static func parse(_ lists: [String]) throws -> [AccessOperation] {
-        try lists.flatMap { $0.isEmpty ? [""] : $0.split(separator: ",") }.map { (part: Substring) in
+        try lists.flatMap { $0.allSatisfy { $0 == "," } ? [""] : $0.split(separator: ",") }.map { (part: Substring) in
             guard let operation = AccessOperation(name: String(part)) else {
                 throw ValidationError("\(part.isEmpty ? "an empty value" : part) is not an operation: expected \(operations)")
             }

@@ -38,7 +38,7 @@ struct ResetOffsets: AsyncParsableCommand {
 
     @Flag(help: "To the end, so that only new records are read.") var toLatest = false
 
-    @Option(help: "To this offset.") var toOffset: Int64?
+    @Option(help: "To this offset.") var toOffset: [Int64] = []
 
     @Option(
         parsing: .unconditional,
@@ -84,7 +84,7 @@ struct ResetOffsets: AsyncParsableCommand {
     }
 
     func validate() throws {
-        let targets = [toEarliest, toLatest, toOffset != nil, toDatetime != nil, toCommitOf != nil, shiftBy != nil, fromFile != nil]
+        let targets = [toEarliest, toLatest, !toOffset.isEmpty, toDatetime != nil, toCommitOf != nil, shiftBy != nil, fromFile != nil]
         guard (targets + [toGroup != nil]).filter({ $0 }).count == 1 else {
             throw ValidationError(
                 "name one of --to-earliest, --to-latest, --to-offset, --to-datetime, --to-commit-of, --to-group, --shift-by and --from-file"
@@ -97,7 +97,8 @@ struct ResetOffsets: AsyncParsableCommand {
         if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file already names the topics: omit --topic") }
         if share, toCommitOf != nil { throw ValidationError("--share and --to-commit-of exclude each other") }
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
-        if let toOffset, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
+        try requireSingleValue(toOffset, of: "--to-offset")
+        if let toOffset = toOffset.first, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
         for case (let flag, let time?) in [("--to-datetime", toDatetime), ("--to-commit-of", toCommitOf)] {
             guard case .timestamp? = StartPoint(datetime: time) else {
                 throw ValidationError("\(flag) \(time): expected a time such as 2026-11-22T10:00:00Z")
@@ -194,7 +195,7 @@ struct ResetOffsets: AsyncParsableCommand {
     private func target(_ lines: [OffsetLine]) throws -> ResetTarget {
         if toEarliest { return .earliest }
         if toLatest { return .latest }
-        if let toOffset { return .offset(toOffset) }
+        if let toOffset = toOffset.first { return .offset(toOffset) }
         if let shiftBy { return .shift(shiftBy) }
         if let toDatetime, case .timestamp(let time)? = StartPoint(datetime: toDatetime) { return .time(time) }
         if lines.isEmpty { throw ValidationError("no target was named") }
