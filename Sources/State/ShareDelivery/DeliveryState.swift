@@ -176,6 +176,8 @@ package struct DeliveryTable: Hashable, Sendable {
     package subscript(group: Name) -> DeliveryState? { states[group] }
 
     /// On a mirror, a group may start at an offset that only the source has reached.
+    package func hasStart(past logEnd: Int64) -> Bool { states.values.contains { $0.end > logEnd } }
+
     package mutating func lowerStarts(to logEnd: Int64) {
         for (group, state) in states where state.end > logEnd { states[group]?.end = logEnd }
     }

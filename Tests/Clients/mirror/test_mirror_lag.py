@@ -1,6 +1,8 @@
 """What clients see of a mirror that is far behind its source."""
 
 import contextlib
+import pathlib
+import shutil
 import time
 from collections.abc import Callable
 
@@ -78,12 +80,17 @@ def test_the_rate_limit_does_not_delay_the_latest_offset_after_a_restart_of_the_
         assert wire.fetch(topic, 0, 0)[1] < RECORDS // 2
 
 
-@pytest.mark.parametrize("event", ["restart", "forced promotion"])
-def test_a_new_share_group_gets_exactly_the_records_after_its_join(new_node: Callable[..., Node], event: str) -> None:
+@pytest.mark.parametrize("event", ["restart", "forced promotion", "restored source"])
+def test_a_new_share_group_gets_exactly_the_records_after_its_join(new_node: Callable[..., Node], tmp_path: pathlib.Path, event: str) -> None:
     source, target = new_node(SETTINGS), new_node(SETTINGS)
     link = Link(Site(source), Site(target))
     topic = link.source.create(link.name)
-    link.source.run("bench", "produce", "--topic", topic, "--records", str(RECORDS))
+    fill = ["bench", "produce", "--topic", topic, "--records", str(RECORDS // 2)]
+    link.source.run(*fill)
+    source.stop()
+    shutil.copytree(source.directory / "data", tmp_path / "backup")
+    source.start()
+    link.source.run(*fill)
     link.create("--rate", "20000")
     with contextlib.closing(Worker("java", link.target.address, link.name, topic)) as worker:
         link.wait("the group has its start", lambda: str(RECORDS) in link.target.run("groups", "describe", link.name, status=None).stdout.split())
@@ -93,6 +100,14 @@ def test_a_new_share_group_gets_exactly_the_records_after_its_join(new_node: Cal
         target.kill()
         target.start()
         link.run("update", "--rate", "0")
+    elif event == "restored source":
+        source.stop()
+        shutil.rmtree(source.directory / "data")
+        shutil.move(tmp_path / "backup", source.directory / "data")
+        source.start()
+        link.run("update", "--rate", "0")
+        link.wait("the topic is promoted", lambda: "promoted 1 topic" in link.run("promote", "--execute", status=None))
+        link.target.write(topic, 10)
     else:
         source.kill()
         assert "consumers-past-copy" in link.run("promote", "--force", "--execute", "--output", "json")

@@ -56,6 +56,9 @@ package struct ShareStateServer {
             switch request.operation {
             case .initialize where leader != nil: done(.success(ShareStateResult()))
             case .initialize(let epoch, let offset): change(.create(startOffset: lowered(offset)), epoch, for: request, in: shares, done)
+            // A mirror is about to learn whether its source has that offset.
+            case .reset(_, let offset) where shares.latestOffset == nil && offset > shares.offsets.upperBound:
+                done(.failure(.notLeaderOrFollower))
             case .reset(let epoch, let offset): change(.reset(startOffset: lowered(offset)), epoch, for: request, in: shares, done)
             case .delete(let epoch): change(.delete, epoch, for: request, in: shares, done)
             case .describe(let offset, let rangesMax):

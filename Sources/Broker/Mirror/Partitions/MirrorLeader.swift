@@ -181,8 +181,9 @@ final class MirrorLeader: MirrorLeading {
         next.sourceEnd = partition.sourceEnd ?? progress?.sourceEnd ?? -1
         next.isForced = order.step == .forcePromotion || progress?.phase == .copying
         next.epochMin = epochMin(hasBegun: progress != nil)
-        // The new epoch also makes running consumers check their positions, which may be past the promotion offset.
-        if next.isForced { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
+        // The new epoch also makes running consumers check their positions, which may be past the promotion offset. Likewise, the
+        // leaders of share groups begin again from their lowered starts.
+        if next.isForced || log.hasShareStartPastEnd { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
         partition.save(next)
     }
 
@@ -227,7 +228,8 @@ final class MirrorLeader: MirrorLeading {
             guard let self else { return }
             partition.noteSourceEnd(found.endOffset)
             guard partition.isSourceEndInDoubt, let known = partition.sourceEnd else { return }
-            partition.report(.error, "the source has lost offsets \(found.endOffset) to \(known - 1) before they were copied")
+            let loss = "the source has lost offsets \(found.endOffset) to \(known - 1) before they were copied"
+            partition.report(.error, "\(loss): reset any group that is past offset \(found.endOffset), or it will skip new records")
             // A drain must still wait for the writes that this leader has acknowledged.
             partition.replaceSourceEnd(with: max(found.endOffset, forwarder.forwardedEnd))
             copier.forgetSamples()

@@ -5,6 +5,7 @@ package import NIOCore
 import Raft
 package import RecordLog
 import Replication
+import ShareDelivery
 
 /// The part of a mirrored partition's leader that talks to the source.
 package protocol MirrorLeading: AnyObject {
@@ -44,6 +45,8 @@ package struct PartitionMirror {
     package var tombstoneMilliseconds: Int64? { partition.settings.compaction?.tombstones }
     package var lastCommits: [MirroredTransaction] { partition.image.mirror.lastCommits }
     package var producerStates: [Int64: ProducerState] { partition.image.producers.byID }
+
+    package var hasShareStartPastEnd: Bool { partition.image.shares.hasStart(past: endOffset) }
 
     /// By their first offsets.
     package var openTransactions: [MirroredTransaction] {
