@@ -19,11 +19,11 @@ import Testing
 
     private static func new(_ node: Int32) -> VoterID { VoterID(node: NodeID(node), directory: 2) }
 
-    private static func verdict(_ reports: [MemberReport], places: [Int32] = [1, 2, 3]) -> LostGroup.Verdict {
+    private static func verdict(_ reports: [MemberReport], places: [Int32] = [1, 2, 3], removed: Set<Int32> = []) -> LostGroup.Verdict {
         let places = places.map { NodeID($0) }
         return LostGroup(
             places: places, reports: reports, present: Set(reports.map(\.member.node)),
-            registered: Dictionary(uniqueKeysWithValues: old.map { ($0.node, $0) }), lastTerm: Term(100)
+            wasRemoved: { removed.contains($0.rawValue) }, lastTerm: Term(100)
         ).verdict(preferring: places)
     }
 
@@ -35,6 +35,12 @@ import Testing
         #expect(Self.verdict([], places: [2]) == .waits(for: [NodeID(2)]))
     }
 
+    @Test func aNodeWithoutMetadataWaitsForTheVotersInItsLog() {
+        #expect(Self.verdict([Self.report(Self.old[0])], places: []) == .waits(for: [NodeID(2), NodeID(3)]))
+        #expect(Self.verdict([Self.report(Self.new(1))], places: []) == .waits(for: [NodeID(2), NodeID(3)]))
+        #expect(Self.verdict([Self.report(Self.old[0])], removed: [2, 3]) == .refound(on: NodeID(1), after: Term(100)))
+    }
+
     @Test func aMajorityElectsByItself() {
         #expect(Self.verdict([Self.report(Self.old[0]), Self.report(Self.old[1]), Self.report(Self.new(3))]) == .isWell)
         #expect(Self.verdict([Self.report(Self.old[0], isLed: true)]) == .isWell)
@@ -43,7 +49,7 @@ import Testing
     @Test func aReplicaThatItsNodeHasNotOpenedYetIsNotLost() {
         let nodes = Self.old.map(\.node)
         var group = LostGroup(
-            places: nodes, reports: [Self.report(Self.old[0])], present: Set(nodes), registered: [:], lastTerm: Term(100),
+            places: nodes, reports: [Self.report(Self.old[0])], present: Set(nodes), wasRemoved: { _ in false }, lastTerm: Term(100),
             running: Set(Self.old))
         #expect(group.verdict(preferring: nodes) == .waits(for: [NodeID(2), NodeID(3)]) && !group.hasLostMajority)
         group.running = [Self.old[0], Self.new(2), Self.new(3)]

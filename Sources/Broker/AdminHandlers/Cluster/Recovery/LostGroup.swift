@@ -22,8 +22,8 @@ struct LostGroup {
     var reports: [MemberReport]
     /// The nodes that responded.
     var present: Set<NodeID>
-    /// Each node's voter id when it was last heard from.
-    var registered: [NodeID: VoterID]
+    /// Whether a node was decommissioned. Nothing else in the metadata proves a loss, because this node's copy may be old or empty.
+    var wasRemoved: (NodeID) -> Bool
     /// The highest known term.
     var lastTerm: Term
     /// The voter ids with which the nodes run now.
@@ -46,7 +46,7 @@ struct LostGroup {
         // The most complete log also has the newest list of voters.
         guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
-        let away = left.filter { !present.contains($0.node) || isOpening($0) }.map(\.node)
+        let away: [NodeID] = Set(left.filter { !present.contains($0.node) || isOpening($0) }.map(\.node)).sorted()
         if left.count > best.voters.count / 2, !reports.contains(where: \.needsRecovery) {
             return away.isEmpty ? .isWell : .waits(for: away)
         }
@@ -59,7 +59,9 @@ struct LostGroup {
 
     /// The most complete responding replica, if there is one, is not a voter. Data can remain only on a learner or on an absent node.
     private func withoutVoters(_ order: [NodeID]) -> Verdict {
-        let away = places.filter { !present.contains($0) && registered[$0] != nil }
+        let voters: [VoterID] = reports.mostComplete.map { $0.last.index > .zero ? $0.voters : [] } ?? []
+        let nodes: Set<NodeID> = Set(places).union(voters.map(\.node))
+        let away: [NodeID] = nodes.filter { !present.contains($0) && !wasRemoved($0) }.sorted()
         guard away.isEmpty else { return .waits(for: away) }
         if let best = reports.mostComplete, best.last.index > .zero {
             // A replica that cannot be opened cannot lead until it is repaired.
@@ -76,9 +78,9 @@ struct LostGroup {
         running.contains(member) && places.contains(member.node) && !reports.contains { $0.member.node == member.node }
     }
 
-    /// Whether a member may still exist: its node has reported it, will open it, or is absent and was last registered with this voter id.
+    /// Whether a member may still exist: its node has reported it, will open it, or is absent.
     private func mayReturn(_ member: VoterID) -> Bool {
         if present.contains(member.node) { return isOpening(member) || reports.contains { $0.member == member } }
-        return registered[member.node] == member
+        return !wasRemoved(member.node)
     }
 }

@@ -122,15 +122,14 @@ final class UncleanElection {
         for cancel in cancellations { cancel() }
         cancellations = []
         let image = cluster.metadata
-        let registered = Dictionary(uniqueKeysWithValues: image.nodes.keys.compactMap { node in image.voter(on: node).map { (node, $0) } })
         let reports = Dictionary(grouping: reports, by: \.group)
-        let running = Set(Array(liveCluster.voters.values) + [registered[localNode.id]].compactMap { $0 })
+        let running = Set(Array(liveCluster.voters.values) + [image.voter(on: localNode.id)].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
         var awaitsOpening = false
         for place in places {
             guard let group = place.group else { continue }
             let lost = LostGroup(
-                places: place.replicas, reports: reports[group] ?? [], present: present, registered: registered,
+                places: place.replicas, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
                 lastTerm: max(liveCluster.lastTerm(of: group) ?? .zero, termOfNow), running: running)
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
