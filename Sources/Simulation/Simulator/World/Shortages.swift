@@ -75,9 +75,12 @@ struct Shortages {
         let client = world.clients.count
         world.add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 1, random: $1) }
         try cluster.wait(3, "one stuck follower stalls a write") { (world.clients[client] as? Producer)?.acknowledged == 1 }
+        // A late transfer of the leadership takes the records off the stuck connection.
+        let hasMoved: () -> Bool = { leader.alive?.cores.contains { $0.replication.isLed(group) } != true }
         try cluster.wait(7, "node \(follower.index) gets no records, and counts as in sync") {
-            world.nodes.allSatisfy { lagging(in: group, seenBy: $0) == [follower.configuration.id] }
+            hasMoved() || world.nodes.allSatisfy { lagging(in: group, seenBy: $0) == [follower.configuration.id] }
         }
+        guard !hasMoved() else { return try world.run(until: until) }
         for node in world.nodes.compactMap({ $0.alive?.node }) where HealthVerdict(node.gateway.health.facts).hasOnlyWarnings {
             throw SimulationFailure(.safety, "the health verdict of node \(node.configuration.id) misses a stuck follower")
         }
