@@ -43,6 +43,8 @@ package final class NodeCore: CoreBody {
     package var engine: EmbeddedEngine { context.engine }
     package var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
 
+    package func memberReport(of group: RaftGroupID) -> MemberReport? { opener.memberReport(of: group) }
+
     /// For a node that stops: whether a peer has yet to report how far its journal is durable.
     package func awaitsLastReports() -> Bool { historyExchange?.awaitsLastReports() ?? false }
 

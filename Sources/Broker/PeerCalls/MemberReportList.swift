@@ -1,7 +1,8 @@
 package import Coordination
 package import Replication
 
-/// The reports, and then two flags for each if any replica is in quarantine. Older releases ignore the flags.
+/// The reports, then two quarantine flags for each, then `isOpening` for each. The flags are left out if none is set. Older releases
+/// ignore them.
 package enum MemberReportList: FieldEncoding {
     package static func read(from reader: inout EntryReader) throws(EntryCodingError) -> [MemberReport] {
         var reports = try [MemberReport](from: &reader)
@@ -10,15 +11,18 @@ package enum MemberReportList: FieldEncoding {
             reports[index].isQuarantined = try reader.flag()
             reports[index].needsRecovery = try reader.flag()
         }
+        guard reader.buffer.readableBytes >= reports.count else { return reports }
+        for index in reports.indices { reports[index].isOpening = try reader.flag() }
         return reports
     }
 
     package static func write(_ reports: [MemberReport], to writer: inout EntryWriter) {
         reports.write(to: &writer)
-        guard reports.contains(where: { $0.isQuarantined || $0.needsRecovery }) else { return }
+        guard reports.contains(where: { $0.isQuarantined || $0.needsRecovery || $0.isOpening }) else { return }
         for report in reports {
             writer.flag(report.isQuarantined)
             writer.flag(report.needsRecovery)
         }
+        for report in reports { writer.flag(report.isOpening) }
     }
 }

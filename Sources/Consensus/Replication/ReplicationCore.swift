@@ -36,7 +36,7 @@ public final class ReplicationCore {
     public var featureLevel = FeatureLevel.first
     let limits: Limits
     let mutant: Mutant?
-    let voter: VoterID
+    public let voter: VoterID
     let journal: Journal
     private let peers: any PeerLinks
     private var random: SeededRandom

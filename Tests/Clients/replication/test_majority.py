@@ -3,6 +3,7 @@
 import json
 import shutil
 import time
+from collections.abc import Callable
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -192,6 +193,25 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on_with_the_third(new_clust
     time.sleep(3)
     survivor.kill()
     expect(Confluent(cluster.address), "t", 2 * COUNT)
+
+
+@pytest.mark.timeout(240)
+def test_the_metadata_is_not_recovered_while_a_node_without_a_vote_is_down(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster()
+    fill_and_commit(cluster)
+    survivor, *emptied = cluster.nodes
+    added = cluster.add()
+    cluster.wait_healthy()
+    for node in [added, *emptied]:
+        lose_disk(node)
+    for node in emptied:
+        node.launch()
+    assert survivor.says("[majority_lost]")
+    assert "node 4 may have the missing records" in command(survivor, "recover", "--execute", status=1)
+    for node in emptied:
+        node.kill()
+    recover_from(survivor, cluster)
+    expect(Confluent(cluster.address), "t")
 
 
 @pytest.mark.timeout(240)

@@ -131,7 +131,7 @@ struct PeerHandlers: Sendable {
     // MARK: - Raft groups
 
     private func reportMembers(_ call: MemberReportsCall, respond: @escaping Respond<MemberReportsCall>) {
-        gather(from: replicationCores, { core in call.groups.compactMap(core.memberReport) }, done: { respond($0.flatMap { $0 }) })
+        gather(from: cores, { core in call.groups.compactMap(core.memberReport) }, done: { respond($0.flatMap { $0 }) })
     }
 
     private func findLedGroups(_ call: LedGroupsCall, respond: @escaping Respond<LedGroupsCall>) {

@@ -34,6 +34,15 @@ final class ReplicaOpener {
         replicas.contains(context.nodeID) || unopened.contains(group)
     }
 
+    /// Nil if this core has no replica of the group. A replica that is only on disk counts, so that no recovery takes it for lost.
+    func memberReport(of group: RaftGroupID) -> MemberReport? {
+        if let report = context.replication.memberReport(of: group) { return report }
+        guard context.owns(group), let journaled = unopened.peek(group) else { return nil }
+        var report = MemberReport(group: group, member: context.replication.voter, voters: [], last: journaled.last, isLed: false)
+        report.isOpening = true
+        return report
+    }
+
     // MARK: - Postponing
 
     /// Postpones a replica if it must not be opened yet.

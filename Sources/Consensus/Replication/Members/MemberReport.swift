@@ -15,6 +15,8 @@ public struct MemberReport: Hashable, Sendable {
     public var isQuarantined = false
     /// Whether the replica has lost data that the other replicas cannot vouch for (``QuarantineVerdict/needsRecovery``).
     public var needsRecovery = false
+    /// Whether the node has the replica on disk, but needs newer metadata to open it. Its voters are unknown until then.
+    public var isOpening = false
 
     public init(group: RaftGroupID, member: VoterID, voters: [VoterID], last: LogPosition, isLed: Bool) {
         self.group = group

@@ -33,6 +33,7 @@ final class MajorityLoss {
         try pass(seconds: 3)
         try wait(until: "all nodes have restarted") { isSettled }
 
+        let replicas: [RaftGroupID] = survivor.alive?.cores.flatMap(\.replication.groups) ?? []
         world.end(survivor.index, power: false)
         let emptiesBoth = random.chance(0.35)
         var former: [(disk: SimulatedDisk, directory: UInt64)] = []
@@ -53,6 +54,7 @@ final class MajorityLoss {
         // Two nodes that went back together cannot notice that without the third.
         if rollbacks < 2 { try checkWithoutSurvivor() }
         world.start(survivor.index)
+        try checkReported(replicas)
         try wait(until: "the cluster has recovered") {
             requestUncleanElections()
             return isSettled
@@ -69,6 +71,14 @@ final class MajorityLoss {
             else {
                 throw SimulationFailure(.safety, "node \(alive.node.configuration.id) has lost history, and does not say so")
             }
+        }
+    }
+
+    /// The survivor must report its replicas before it has opened them, or a recovery would continue without them.
+    private func checkReported(_ replicas: [RaftGroupID]) throws(SimulationFailure) {
+        guard let cores = survivor.alive?.cores else { return }
+        for group in replicas where cores.count(where: { $0.memberReport(of: group) != nil }) != 1 {
+            throw SimulationFailure(.safety, "node \(survivor.voter.node) does not report its one replica of Raft group \(group)")
         }
     }
 
@@ -97,9 +107,9 @@ final class MajorityLoss {
         }
     }
 
-    /// Sends what `martlet cluster recover --execute` sends. It must do no harm where it is not needed.
+    /// Sends what `martlet cluster recover --execute` sends, to any node. It must do no harm where it is not needed.
     private func requestUncleanElections() {
-        guard random.chance(0.25), let alive = survivor.alive else { return }
+        guard random.chance(0.25), let node = world.nodes.randomElement(using: &random), let alive = node.alive else { return }
         var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 100) }
         let hasController = alive.node.gateway.leaders.leader(of: .metadata) != nil
         let names = hasController ? ["__consumer_offsets", "__transaction_state"] : ["__cluster_metadata"]
@@ -108,7 +118,7 @@ final class MajorityLoss {
             number: world.nextConnection, client: 0, core: 0, environment: alive.environment, queue: world.queue, network: world.network)
         world.nextConnection += 1
         alive.sockets[socket.number] = socket
-        let now = survivor.clock.now
+        let now = node.clock.now
         socket.connection = alive.cores[0].gateway.connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: socket, at: now)
         var writer = WireWriter()

@@ -41,6 +41,14 @@ import Testing
         #expect(Self.verdict([Self.report(Self.old[0])], removed: [2, 3]) == .refound(on: NodeID(1), after: Term(100)))
     }
 
+    @Test func aReplicaThatMissedItsReassignmentDoesNotReplaceTheAbsentNewOnes() {
+        let assigned: [NodeID] = [NodeID(4), NodeID(5), NodeID(6)]
+        let group = LostGroup(
+            places: assigned, reports: [Self.report(Self.old[0])], present: Set(Self.old.map(\.node)), wasRemoved: { _ in false },
+            lastTerm: Term(100), running: Set(Self.old))
+        #expect(group.verdict(preferring: assigned) == .waits(for: assigned))
+    }
+
     @Test func aMajorityElectsByItself() {
         #expect(Self.verdict([Self.report(Self.old[0]), Self.report(Self.old[1]), Self.report(Self.new(3))]) == .isWell)
         #expect(Self.verdict([Self.report(Self.old[0], isLed: true)]) == .isWell)
@@ -54,6 +62,23 @@ import Testing
         #expect(group.verdict(preferring: nodes) == .waits(for: [NodeID(2), NodeID(3)]) && !group.hasLostMajority)
         group.running = [Self.old[0], Self.new(2), Self.new(3)]
         #expect(group.verdict(preferring: nodes) == .refound(on: NodeID(1), after: Term(100)) && group.hasLostMajority)
+        group.reports = [2, 3].map { Self.report(Self.new($0), last: 0, term: 0) }
+        #expect(group.verdict(preferring: nodes) == .waits(for: [NodeID(1)]))
+    }
+
+    @Test func aReplicaThatIsOnlyOnDiskIsNotReplaced() {
+        var onDisk = Self.report(Self.old[2], voters: [], last: 9)
+        onDisk.isOpening = true
+        let emptied: [MemberReport] = [1, 2].map { Self.report(Self.new($0), last: 0, term: 0) }
+        let learner = Self.report(VoterID(node: NodeID(4), directory: 1))
+        #expect(Self.verdict(emptied + [onDisk], places: []) == .waits(for: [NodeID(3)]))
+        #expect(Self.verdict(emptied + [onDisk, learner]) == .waits(for: [NodeID(3)]))
+    }
+
+    @Test func onlyAnAbsentNodeIsNamedAsPossiblyLost() {
+        let nodes: [NodeID] = [NodeID(2), NodeID(3)]
+        #expect(UncleanElection.describeWait(for: nodes, present: [NodeID(2)]).hasPrefix("node 3 may have the missing records"))
+        #expect(UncleanElection.describeWait(for: nodes, present: Set(nodes)).hasPrefix("node 2, 3 has not opened its replica"))
     }
 
     @Test func theGroupRecoversFromTheSurvivingReplica() {

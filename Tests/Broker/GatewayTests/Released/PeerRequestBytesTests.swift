@@ -166,6 +166,14 @@ import TransactionCoordinator
             "00000001", "0000000000000004", Self.voterBytes, "00000001", Self.voterBytes, "0000000000000009", "0000000000000002", "01")
     }
 
+    @Test func theFlagsOfMemberReportsFollowTheReleasedFields() throws {
+        var report = MemberReport(group: RaftGroupID(4), member: Self.voter, voters: [], last: .zero, isLed: false)
+        report.isOpening = true
+        try expectResponse(
+            of: MemberReportsCall.self, [report],
+            "00000001", "0000000000000004", Self.voterBytes, "00000000", "0000000000000000", "0000000000000000", "00", "0000", "01")
+    }
+
     @Test func whichReplicasLackSomething() throws {
         let report = LaggingReplicasReport([RaftGroupID(4): [NodeID(3)]], core: 1)
         try expectRequest(report, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003")

@@ -38,11 +38,16 @@ struct LostGroup {
     /// Whether a replica that has lost data is about to learn whether it can repair itself.
     var isUndecided: Bool { reports.contains(where: \.isQuarantined) && !reports.contains(where: \.isLed) }
 
-    /// Whether a running voter is about to open its replica, for example because it has only just received the metadata.
-    var awaitsOpening: Bool { reports.mostComplete?.voters.contains { present.contains($0.node) && isOpening($0) } ?? false }
+    /// Whether a running node is about to open its replica, for example because it has only just received the metadata.
+    var awaitsOpening: Bool {
+        if reports.contains(where: \.isOpening) { return true }
+        return reports.mostComplete?.voters.contains { present.contains($0.node) && isOpening($0) } ?? false
+    }
 
     func verdict(preferring order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
+        let unopened: [NodeID] = reports.filter(\.isOpening).map(\.member.node).sorted()
+        guard unopened.isEmpty else { return .waits(for: unopened) }
         // The most complete log also has the newest list of voters.
         guard let best = reports.mostComplete, best.voters.contains(best.member) else { return withoutVoters(order) }
         let left = best.voters.filter(mayReturn)
@@ -50,8 +55,9 @@ struct LostGroup {
         if left.count > best.voters.count / 2, !reports.contains(where: \.needsRecovery) {
             return away.isEmpty ? .isWell : .waits(for: away)
         }
-        // An absent voter may have more entries than those that responded.
-        guard away.isEmpty else { return .waits(for: away) }
+        // An absent voter may have more entries than those that responded. So may any assigned replica: the voters may be outdated.
+        let awaited: [NodeID] = Set(away + places.filter(isAbsent)).sorted()
+        guard awaited.isEmpty else { return .waits(for: awaited) }
         // A learner that is ahead of the remaining voters may have committed entries that they lack.
         let chosen = reports.filter { !$0.voters.isEmpty && !best.last.isAtLeastAsUpToDate(as: $0.last) }.mostComplete ?? best
         return .refound(on: chosen.member.node, after: max(lastTerm, chosen.last.term))
@@ -61,7 +67,8 @@ struct LostGroup {
     private func withoutVoters(_ order: [NodeID]) -> Verdict {
         let voters: [VoterID] = reports.mostComplete.map { $0.last.index > .zero ? $0.voters : [] } ?? []
         let nodes: Set<NodeID> = Set(places).union(voters.map(\.node))
-        let away: [NodeID] = nodes.filter { !present.contains($0) && !wasRemoved($0) }.sorted()
+        let opening: [VoterID] = reports.mostComplete?.voters.filter(isOpening) ?? []
+        let away: [NodeID] = nodes.filter(isAbsent).union(opening.map(\.node)).sorted()
         guard away.isEmpty else { return .waits(for: away) }
         if let best = reports.mostComplete, best.last.index > .zero {
             // A replica that cannot be opened cannot lead until it is repaired.
@@ -73,7 +80,9 @@ struct LostGroup {
         return .refound(on: first, after: lastTerm)
     }
 
-    /// Whether the member's node still has its disk, but has not opened the assigned replica yet.
+    private func isAbsent(_ node: NodeID) -> Bool { !present.contains(node) && !wasRemoved(node) }
+
+    /// Whether the member's node still has its disk, but has not opened the assigned replica yet. Older releases send no report then.
     private func isOpening(_ member: VoterID) -> Bool {
         running.contains(member) && places.contains(member.node) && !reports.contains { $0.member.node == member.node }
     }

@@ -128,8 +128,10 @@ final class UncleanElection {
         var awaitsOpening = false
         for place in places {
             guard let group = place.group else { continue }
+            // Every node has a copy of the metadata, and may have become a voter without this node's knowledge.
+            let holders: [NodeID] = place.replicas + (group == .metadata ? image.nodes.keys.sorted() : [])
             let lost = LostGroup(
-                places: place.replicas, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
+                places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
                 lastTerm: max(liveCluster.lastTerm(of: group) ?? .zero, termOfNow), running: running)
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
@@ -177,6 +179,16 @@ final class UncleanElection {
         done(places.map { outcome(of: $0, waits, started) })
     }
 
+    /// Never advises emptying a node that has responded, because its disk is not lost.
+    static func describeWait(for nodes: [NodeID], present: Set<NodeID>) -> String {
+        guard !nodes.isEmpty else { return "this node does not know the replicas yet: try again" }
+        let absent: Set<NodeID> = Set(nodes).subtracting(present)
+        let names: String = (absent.isEmpty ? Set(nodes) : absent).sorted().map { "\($0)" }.joined(separator: ", ")
+        return absent.isEmpty
+            ? "node \(names) has not opened its replica: try again, and read that node's log if this persists"
+            : "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost"
+    }
+
     private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]], _ started: Set<RaftGroupID>) -> Outcome {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
             Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
@@ -186,12 +198,7 @@ final class UncleanElection {
             return made(.eligibleLeadersNotAvailable, "has lost its majority, but its replicas have not noticed that yet: try again")
         }
         guard started.contains(group) else { return made(.electionNotNeeded) }
-        if let nodes = waits[group] {
-            let names = Set(nodes).sorted().map { "\($0)" }.joined(separator: ", ")
-            return made(
-                .eligibleLeadersNotAvailable,
-                "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost")
-        }
+        if let nodes = waits[group] { return made(.eligibleLeadersNotAvailable, Self.describeWait(for: nodes, present: present)) }
         guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }
