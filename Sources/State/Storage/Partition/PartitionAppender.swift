@@ -50,7 +50,9 @@ struct PartitionAppender {
             }
         } catch {
             producers.noteRejected(batch)
-            done(.failure(error))
+            guard case .outOfOrderSequence = error else { return done(.failure(error)) }
+            // Behind a single address, a producer can reach a deposed leader after its successor has acknowledged the missing batches.
+            partition.respondIfStillLeading(.failure(error), to: done)
         }
     }
 

@@ -191,6 +191,11 @@ final class PartitionState {
         }
     }
 
+    /// For a result that needs no log entry, but is wrong if another leader has appended more. A deposed leader learns that late.
+    func respondIfStillLeading<Value>(_ result: Result<Value, StorageError>, to done: @escaping (Result<Value, StorageError>) -> Void) {
+        replica.confirmLeadership { isConfirmed in done(isConfirmed ? result : .failure(.notLeader(leader: nil))) }
+    }
+
     // MARK: - Proposing commands
 
     /// - Parameter done: gets the log start offset when the command is applied.

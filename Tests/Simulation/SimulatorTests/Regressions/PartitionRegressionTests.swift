@@ -62,6 +62,24 @@ import TransactionCoordinator
         #expect(try cluster.append(.record(sequence: 1), on: leader) == .success(1))
     }
 
+    @Test func anIsolatedLeaderReportsNoSequenceGap() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.createPartition(on: [1, 2, 3])
+        try #require(try cluster.append(.record(sequence: 0), on: 1) == .success(0))
+        try cluster.run(for: .seconds(30))
+        cluster.isolate(1)
+        #expect(try cluster.append(.record(sequence: 2), on: 1) == .failure(.notLeader(leader: nil)))
+    }
+
+    @Test(arguments: [Int64(-1), 1])
+    func anIsolatedLeaderDoesNotJudgeADeletionByItsOwnLogEnd(offset: Int64) throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.createPartition(on: [1, 2, 3])
+        try cluster.deleteRecords(before: -1)
+        cluster.isolate(1)
+        #expect(throws: StorageError.notLeader(leader: nil)) { try cluster.deleteRecords(before: offset) }
+    }
+
     /// A follower applies committed records before the leader does if the leader's own sync is the slowest. A consumer that read them there
     /// and returns to the leader must not get OFFSET_OUT_OF_RANGE, which would reset its position.
     @Test(arguments: [nil, Mutant.leaderRefusesAhead])

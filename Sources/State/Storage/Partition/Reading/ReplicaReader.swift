@@ -59,7 +59,7 @@ struct ReplicaReader {
         guard case .offsetOutOfRange(_, let end) = error, request.offset > end, request.currentLeaderEpoch == nil else {
             return done(.failure(error))
         }
-        partition.replica.confirmLeadership { confirmed in done(.failure(confirmed ? error : .notLeader(leader: nil))) }
+        partition.respondIfStillLeading(.failure(error), to: done)
     }
 
     /// See ``StorageEngine/wait(forDataAt:in:mayFollow:committedOnly:notify:)``.

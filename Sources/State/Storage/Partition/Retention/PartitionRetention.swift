@@ -65,8 +65,10 @@ package struct PartitionRetention {
             if partition.isMirror { throw .overloaded }
             let (start, end) = (partition.logStart, partition.highWatermark)
             let target = offset == -1 ? end : offset
-            guard target >= 0, target <= end else { throw .offsetOutOfRange(logStart: start, logEnd: end) }
-            guard target > start else { return done(.success(start)) }
+            guard target >= 0, target <= end else {
+                return partition.respondIfStillLeading(.failure(.offsetOutOfRange(logStart: start, logEnd: end)), to: done)
+            }
+            guard target > start else { return partition.respondIfStillLeading(.success(start), to: done) }
             if partition.mutant == .logStartUnlogged {
                 log.advanceLogStart(to: target)
                 return done(.success(partition.logStart))
