@@ -25,7 +25,9 @@ final class MovedReplicaRemover {
         let surplus = surplus(keeping: image.groupsKept(by: id))
         for group in surplus {
             let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
-            guard isDispensable || isIgnored, let replica = context.replication.memberReport(of: group) else { continue }
+            guard isDispensable || isIgnored || isAheadOfLeader(group), let replica = context.replication.memberReport(of: group) else {
+                continue
+            }
             if context.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
             // The metadata proves the end of a reassignment only for a partition. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.hasCaughtUp && isIgnored
@@ -44,6 +46,12 @@ final class MovedReplicaRemover {
             context.replication.remove(group, livesOn: true, at: context.environment.clock.now)
         }
         return !surplus.isEmpty
+    }
+
+    /// A restart can raise a replica's term. If the replica was removed, its leader never learns of that term, and so looks outdated.
+    private func isAheadOfLeader(_ group: RaftGroupID) -> Bool {
+        guard let replica = context.replication.replica(group), replica.leader == nil else { return false }
+        return context.liveCluster.leader(of: group).map { $0.term < replica.term } ?? false
     }
 
     /// The core's other Raft groups. The ids of a topic are in order already, so sorting them is much faster than hashing.
