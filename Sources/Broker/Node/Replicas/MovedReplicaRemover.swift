@@ -50,7 +50,8 @@ final class MovedReplicaRemover {
 
     /// A restart can raise a replica's term. If the replica was removed, its leader never learns of that term, and so looks outdated.
     private func isAheadOfLeader(_ group: RaftGroupID) -> Bool {
-        guard let replica = context.replication.replica(group), replica.leader == nil else { return false }
+        // Metadata from before the restart may lack a move back to this node.
+        guard context.hasCaughtUp, let replica = context.replication.replica(group), replica.leader == nil else { return false }
         return context.liveCluster.leader(of: group).map { $0.term < replica.term } ?? false
     }
 
