@@ -34,7 +34,8 @@ final class MovedReplicaRemover {
             let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false
             if wasRemovedWhileDown || (isDispensable && knowsOfRemoval) {
                 removed.append(group)
-            } else {
+            } else if context.hasCaughtUp {
+                // Metadata from before the restart may lack a move back to this node.
                 suspects.append(replica)
             }
         }
@@ -50,8 +51,7 @@ final class MovedReplicaRemover {
 
     /// A restart can raise a replica's term. If the replica was removed, its leader never learns of that term, and so looks outdated.
     private func isAheadOfLeader(_ group: RaftGroupID) -> Bool {
-        // Metadata from before the restart may lack a move back to this node.
-        guard context.hasCaughtUp, let replica = context.replication.replica(group), replica.leader == nil else { return false }
+        guard let replica = context.replication.replica(group), replica.leader == nil else { return false }
         return context.liveCluster.leader(of: group).map { $0.term < replica.term } ?? false
     }
 
@@ -86,7 +86,7 @@ private struct DepartureCheck {
             suspects.filter { replica in
                 // A replica that has received entries since may have been added again.
                 guard asked[replica.group] == replica, let leader = context.liveCluster.leader(of: replica.group) else { return false }
-                return reports[replica.group]?.provesNoVote(of: context.nodeID, leader: leader.node) ?? false
+                return reports[replica.group]?.provesRemoval(of: replica, leader: leader.node) ?? false
             }.map(\.group))
         let open = suspects.filter { !removed.contains($0.group) }.prefix(Self.groupsMax)
         asked = Dictionary(uniqueKeysWithValues: open.map { ($0.group, $0) })

@@ -21,4 +21,11 @@ extension [MemberReport] {
         let agreeing = count { newest.voters.contains($0.member) && $0.voters == newest.voters && $0.last.term == newest.last.term }
         return agreeing > newest.voters.count / 2
     }
+
+    /// Whether these reports prove that a replica may be deleted. If it has entries that the leader lacks, a newer leader may have added it
+    /// again.
+    public func provesRemoval(of replica: MemberReport, leader: NodeID) -> Bool {
+        provesNoVote(of: replica.member.node, leader: leader)
+            && contains { $0.member.node == leader && $0.last.isAtLeastAsUpToDate(as: replica.last) }
+    }
 }
