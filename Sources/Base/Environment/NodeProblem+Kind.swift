@@ -113,10 +113,10 @@ extension NodeProblem {
         /// Remedy: Start the nodes with the replicas of `__martlet_schemas`.
         package static let registryUnavailable = Kind("registry_unavailable")
         /// Degraded: Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage.
-        /// Remedy: Put the objects back, or see docs/operate/recovery.md.
+        /// Remedy: Put back what `martlet archive verify` lists, or see docs/operate/recovery.md.
         package static let archiveIncomplete = Kind("archive_incomplete")
         /// Degraded: The controller cannot renew the recovery point, so a restore would go back further than it should. Remedy: Fix the
-        /// reported cause. Every archived partition needs a leader and must finish its uploads.
+        /// reported cause, and run `martlet archive flush`. Every archived partition needs a leader.
         package static let recoveryPointStalled = Kind("recovery_point_stalled")
         /// Degraded: A node still holds deleted records past their deadline. Remedy: Look for a full, slow or failing disk. With many
         /// active partitions, raise `limits.disk.erasure-max-ms`.
