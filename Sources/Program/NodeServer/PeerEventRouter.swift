@@ -15,6 +15,8 @@ final class PeerEventRouter: PeerEvents {
         var tried: Set<NodeID> = []
         /// The peers that belong to another cluster.
         var strangers: Set<NodeID> = []
+        /// The feature levels that peers announced before the node ran.
+        var levels: [VoterID: FeatureLevel] = [:]
     }
 
     private let state: Mutex<State>
@@ -36,10 +38,18 @@ final class PeerEventRouter: PeerEvents {
     /// Routes all events to the node from now on.
     func open(_ node: Node) {
         let present = state.withLock { state in
+            // Under the lock, so that no frame overtakes them.
+            for (peer, level) in state.levels { node.announced(level, by: peer) }
             state.node = node
             return state.present.values.sorted()
         }
         for voter in present { node.introduced(voter) }
+    }
+
+    func announced(_ level: FeatureLevel, by peer: VoterID) {
+        state.withLock { state in
+            if let node = state.node { node.announced(level, by: peer) } else { state.levels[peer] = level }
+        }
     }
 
     func introduced(_ peer: PeerIntroduction) {

@@ -73,6 +73,15 @@ def mount(node: Node, directory: pathlib.Path) -> None:
     directory.rename(data(node))
 
 
+def upgrade(cluster: Cluster) -> None:
+    """Restarts the nodes without their `feature-level-max`."""
+    cluster.config = None
+    for node in cluster.nodes:
+        node.stop()
+        node.config = None
+        node.start()
+
+
 def refuses_to_run(node: Node, reason: str) -> None:
     if node.process is None:
         node.launch()
@@ -284,6 +293,47 @@ def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_
     cluster.start()
     until_healthy(cluster)
     expect(cluster, values + write(cluster, "last"))
+
+
+@pytest.mark.parametrize("keeps_level", [False, True])
+def test_a_single_nodes_backup_from_before_an_upgrade_stops(new_cluster: NewCluster, keeps_level: bool) -> None:
+    cluster = new_cluster(1, config={"feature-level-max": 10})
+    node = cluster.nodes[0]
+    old = snapshot(cluster, node)
+    upgrade(cluster)
+    others = [cluster.add(), cluster.add()]
+    until_witnessed(cluster)
+    until("all nodes vote", lambda: "Raft group 0: voters 1, 2, 3" in (node.directory / "node.log").read_text())
+    until_healthy(cluster)
+    node.stop()
+    others[0].martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "3")
+    values = write(others[0], "early")
+    mount(node, old)
+    if keeps_level:
+        node.arguments += ["--feature-level-max", "10"]
+    refuses_to_run(node, "[outdated_backup]")
+    refuses_to_run(node, RETIRED)
+    others[0].martlet("topics", "create", "after-the-backup", "--replication-factor", "3")
+    expect(others[1], values + write(others[0], "late"))
+
+
+def test_a_backup_from_before_an_upgrade_repairs_itself(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(config={"feature-level-max": 10})
+    node = cluster.nodes[2]
+    node.martlet("topics", "create", "t", "--partitions", "1")
+    values = write(cluster, "early")
+    old = snapshot(cluster, node)
+    upgrade(cluster)
+    until_witnessed(cluster)
+    values += write(cluster, "middle")
+    time.sleep(2.5)  # until the witnesses are saved
+    node.stop()
+    mount(node, old)
+    node.launch()
+    assert node.says("remembers writes that it lacks")
+    until_healthy(cluster)
+    cluster.nodes[0].kill()
+    expect(cluster, values + write(cluster, "late"))
 
 
 def test_nodes_that_joined_a_single_node_find_each_other_after_a_restart(new_cluster: NewCluster) -> None:

@@ -24,6 +24,8 @@ final class HistoryExchange: CoreService {
     private var awaitedAtStop: Set<NodeID>?
     /// Nil while the ledger is being written.
     private var nextSave: Instant? = .origin
+    /// A peer with which no reports can be exchanged, because it has a feature level that this node does not support.
+    var peerAtUnsupportedLevel: VoterID?
 
     private var ledger: LedgerStore { node.history.ledger }
     private var own: VoterID { node.identity.voter }
@@ -38,13 +40,20 @@ final class HistoryExchange: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
+        if let peer = peerAtUnsupportedLevel { stopIfOutdated(beside: peer) }
         if heartbeats.didBeat { exchange(at: now) }
-        guard node.gate.isEnabled, gatherEnd != .distantFuture else { return nil }
-        let end = gatherEnd ?? (ledger.current.peers.isEmpty ? now : now + Self.gatherTime)
+        guard gatherEnd != .distantFuture, node.gate.expectsReports else { return nil }
+        let end = gatherEnd ?? (node.gate.isEnabled && ledger.current.peers.isEmpty ? now : now + Self.gatherTime)
         gatherEnd = now < end ? end : .distantFuture
         guard now >= end else { return end }
         clear(nil)
         return nil
+    }
+
+    /// The metadata's only voter commits every change of the feature level. If it lacks one, it runs from a backup.
+    private func stopIfOutdated(beside peer: VoterID) {
+        guard isSoleMetadataVoter, !ledger.current.retired.contains(peer) else { return peerAtUnsupportedLevel = nil }
+        if node.hasCaughtUp { ClusterEpoch(node).retireOwnDirectory(witness: peer.node) }
     }
 
     /// The first call requests a last report from each live peer, so that a stopped node remembers all that they have acknowledged to it.
@@ -59,7 +68,10 @@ final class HistoryExchange: CoreService {
 
     private func exchange(at now: Instant) {
         if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
-        guard ledger.current.isWitnessed else { return }
+        guard ledger.current.isWitnessed else {
+            for peer in node.peerVoters.all.keys.sorted() where node.gate.expectsReport(from: peer) { report(to: peer) }
+            return
+        }
         let (progress, living) = (progress, node.nodes.living)
         for peer in node.peerVoters.all.keys.sorted() {
             let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false

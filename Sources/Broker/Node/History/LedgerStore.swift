@@ -22,7 +22,9 @@ package final class LedgerStore: Sendable {
     var needsSaving: Bool {
         state.withLock { state in
             state.current != state.saved
-                && [state.current, state.saved].contains { $0.isWitnessed || $0.loss != .intact || !$0.emptiedGroups.isEmpty }
+                && [state.current, state.saved].contains {
+                    $0.isWitnessed || $0.loss != .intact || !$0.emptiedGroups.isEmpty || !$0.retired.isEmpty
+                }
         }
     }
 

@@ -7,12 +7,16 @@ import Synchronization
 /// The node therefore forms no majority with a peer that could prove its data directory outdated.
 final class PeerGate: Sendable {
     private struct State {
+        let isEnabled: Bool
         var cleared: Set<NodeID> = []
         /// While any of these is not cleared, all peers are held back: it may be the only one that knows.
         var awaited: Set<NodeID>
+        var hasStoppedWaiting = false
+        /// If the gate is not enabled: the peers whose handshakes have shown that they send reports. It applies to them nevertheless.
+        var reporting: Set<NodeID> = []
         var held: [(peer: NodeID, frame: PeerFrame)] = []
 
-        func isOpen(to peer: NodeID) -> Bool { awaited.isEmpty && cleared.contains(peer) }
+        func isOpen(to peer: NodeID) -> Bool { awaited.isEmpty && (cleared.contains(peer) || !isEnabled && !reporting.contains(peer)) }
     }
 
     /// Further frames are dropped, as are those with records. Raft sends them again.
@@ -24,17 +28,34 @@ final class PeerGate: Sendable {
 
     init(_ ledger: HistoryLedger) {
         isEnabled = ledger.isWitnessed
-        state = Mutex(State(awaited: Set(ledger.peers.map(\.voter.node))))
+        state = Mutex(State(isEnabled: isEnabled, awaited: isEnabled ? Set(ledger.peers.map(\.voter.node)) : []))
     }
 
     func admits(_ frame: PeerFrame, from peer: NodeID) -> Bool {
-        guard isEnabled else { return true }
-        return state.withLock { state in
+        state.withLock { state in
             if state.isOpen(to: peer) { return true }
             if frame.lane == .control, state.held.count < Self.heldMax { state.held.append((peer, frame)) }
             return false
         }
     }
+
+    /// Records what a peer's latest handshake has shown.
+    func note(_ peer: NodeID, sendsReports: Bool) {
+        guard !isEnabled else { return }
+        state.withLock { state in
+            if sendsReports {
+                state.reporting.insert(peer)
+                if state.cleared.isEmpty, !state.hasStoppedWaiting { state.awaited.insert(peer) }
+            } else if state.reporting.remove(peer) != nil {
+                state.held.removeAll { $0.peer == peer }
+            }
+        }
+    }
+
+    /// Whether this node's data directory, or a peer's handshake, shows that the cluster exchanges reports.
+    var expectsReports: Bool { isEnabled || state.withLock { !$0.reporting.isEmpty || !$0.awaited.isEmpty } }
+
+    func expectsReport(from peer: NodeID) -> Bool { isEnabled || state.withLock { $0.reporting.contains(peer) } }
 
     var isOpenToAny: Bool { state.withLock { $0.awaited.isEmpty && !$0.cleared.isEmpty } }
 
@@ -44,7 +65,7 @@ final class PeerGate: Sendable {
     /// - Returns: the held frames that may now be delivered.
     func clear(_ peer: NodeID?) -> [(peer: NodeID, frame: PeerFrame)] {
         state.withLock { state in
-            if let peer { state.cleared.insert(peer) }
+            if let peer { state.cleared.insert(peer) } else { state.hasStoppedWaiting = true }
             state.awaited = peer == nil ? [] : state.awaited.subtracting(state.cleared)
             let due = state.held.filter { state.isOpen(to: $0.peer) }
             state.held = state.held.filter { !state.isOpen(to: $0.peer) }

@@ -21,7 +21,7 @@ struct QuarantinePoll {
         let call = ReplicaHistoriesCall(sender: context.voter, groups: groups)
         let (responses, cores, core) = (responses, context.environment.cores, context.index)
         // A peer that has not been checked may have lost history without knowing it.
-        let peers = context.liveCluster.living.filter { !gate.isEnabled || gate.hasCleared($0) }
+        let peers = context.liveCluster.living.filter { !gate.expectsReports || gate.hasCleared($0) }
         cancellations = peers.map { node in
             context.peerClient.send(call, to: node) { histories in
                 responses.byNode.withLock { $0.append((node, histories)) }

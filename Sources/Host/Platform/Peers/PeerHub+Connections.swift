@@ -150,16 +150,18 @@ extension PeerHub {
     /// Handles the peer's handshake.
     func greeted(_ socket: PeerSocket, _ greeting: PeerGreeting) {
         let node = greeting.introduction.voter.node
-        let objection =
-            greeting.objection(of: own, versions: versions, features: features) ?? socket.channel.flatMap { self.objection?(node, $0) }
+        let distrust: String? = socket.channel.flatMap { self.objection?(node, $0) }
+        let objection: String? = greeting.objection(of: own, versions: versions, features: features) ?? distrust
+        if distrust == nil, node != own.voter.node, own.cluster != 0, greeting.introduction.cluster == own.cluster {
+            events?.announced(greeting.levels.level, by: greeting.introduction.voter)
+        }
         if let dialled = socket.dialled {
             if dialled.address.node == node, greeting.introduction.objection(of: own) != nil { events?.estranged(from: node) }
             if !greeting.refusal.isEmpty { return broken(socket, greeting.refusal) }
             if dialled.address.node != node { return broken(socket, "node \(node) is at that address") }
             if let objection { return broken(socket, objection) }
         } else {
-            let isTrusted = socket.channel.flatMap { self.objection?(node, $0) } == nil
-            if isTrusted, greeting.to == own.voter.node, greeting.introduction.objection(of: own) != nil {
+            if distrust == nil, greeting.to == own.voter.node, greeting.introduction.objection(of: own) != nil {
                 events?.rejected(greeting.introduction)
             }
             socket.greet(self.greeting(lane: greeting.lane, link: greeting.link, to: node, refusal: objection ?? ""))

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import Node
 import Replication
 
@@ -115,6 +116,7 @@ final class SimulatedNode {
         let node = try Node(
             configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {
+            if let peer = other.alive?.node { node.announced(peer.gateway.metadata.current.featureLevel, by: other.voter) }
             node.introduced(other.voter)
             // After a power loss, the new connection is what ends the old one.
             if !hasPower { other.alive?.node.disconnected(from: configuration.id) }

@@ -19,6 +19,7 @@ import Testing
         // Each of them says why, once for many attempts.
         for peer in [first, second] { try await peer.wait(for: text) { $0.logs.contains { $0.contains(text) } } }
         #expect(first.now { $0.introduced.isEmpty } && second.now { $0.introduced.isEmpty })
+        #expect(first.now { $0.levels.isEmpty } && second.now { $0.levels.isEmpty })
         try await first.stop()
         try await second.stop()
     }
@@ -34,13 +35,18 @@ import Testing
     }
 
     @Test func aFeatureLevelThatIsNotKnownIsRefused() async throws {
-        let first = try await TestPeer(1) { $0.features = PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)) }
-        let second = try await TestPeer(2, peers: [first.address]) { $0.features = PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)) }
+        let first = try await TestPeer(1, cluster: 10) {
+            $0.features = PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2))
+        }
+        let second = try await TestPeer(2, cluster: 10, peers: [first.address]) {
+            $0.features = PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1))
+        }
         for peer in [first, second] {
             try await peer.wait(for: "the refusal") { heard in
                 heard.logs.contains { $0.contains("the cluster has feature level 2, but node 2 supports level 1: upgrade it") }
             }
         }
+        #expect(second.now { $0.levels } == [first.node: FeatureLevel(2)])
         try await first.stop()
         try await second.stop()
     }

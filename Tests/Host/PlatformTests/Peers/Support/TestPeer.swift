@@ -14,6 +14,7 @@ final class TestPeer: PeerEvents {
         var connected: [VoterID] = []
         var disconnected: [NodeID] = []
         var estranged: [NodeID] = []
+        var levels: [NodeID: FeatureLevel] = [:]
         /// Whether the last attempt to reach a node was refused.
         var refusals: [NodeID: Bool] = [:]
         /// The numbers of the notes that came, by peer and lane.
@@ -90,6 +91,7 @@ final class TestPeer: PeerEvents {
 
     func unreachable(_ peer: NodeID, isRefused: Bool) { heard.value.withLock { $0.refusals[peer] = isRefused } }
 
+    func announced(_ level: FeatureLevel, by peer: VoterID) { heard.value.withLock { $0.levels[peer.node] = level } }
     func rejected(_ stranger: PeerIntroduction) {}
     func estranged(from peer: NodeID) { heard.value.withLock { $0.estranged.append(peer) } }
 
