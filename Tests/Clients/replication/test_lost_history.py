@@ -317,18 +317,47 @@ def test_a_single_nodes_backup_from_before_an_upgrade_stops(new_cluster: NewClus
     expect(others[1], values + write(others[0], "late"))
 
 
-def test_a_backup_from_before_an_upgrade_repairs_itself(new_cluster: NewCluster) -> None:
+def upgraded_since_backups(new_cluster: NewCluster, count: int) -> tuple[Cluster, list[bytes]]:
+    """The last `count` nodes are stopped, and have their directories from before the upgrade."""
     cluster = new_cluster(config={"feature-level-max": 10})
-    node = cluster.nodes[2]
-    node.martlet("topics", "create", "t", "--partitions", "1")
+    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "1")
     values = write(cluster, "early")
-    old = snapshot(cluster, node)
+    backups = [(node, snapshot(cluster, node)) for node in cluster.nodes[-count:]]
     upgrade(cluster)
     until_witnessed(cluster)
     values += write(cluster, "middle")
     time.sleep(2.5)  # until the witnesses are saved
-    node.stop()
-    mount(node, old)
+    for node, old in backups:
+        node.stop()
+        mount(node, old)
+    return cluster, values
+
+
+def test_a_majority_of_backups_from_before_an_upgrade_leaves_the_complete_node_intact(new_cluster: NewCluster) -> None:
+    cluster, values = upgraded_since_backups(new_cluster, 2)
+    complete, *restored = cluster.nodes
+    complete.stop()
+    restored[0].launch()
+    restored[1].start()
+    write(restored[1], "forked")
+    time.sleep(1)  # until both have caught up with the metadata
+    refuses_to_run(complete, RETIRED)
+    for node in restored:
+        node.kill()
+        shutil.rmtree(data(node))
+    complete.arguments.append("--accept-data-loss")
+    for node in cluster.nodes:
+        node.launch()
+    recover(cluster, complete)
+    expect(cluster, values)
+
+
+def test_a_backup_from_before_an_upgrade_repairs_itself_once_it_supports_the_level(new_cluster: NewCluster) -> None:
+    cluster, values = upgraded_since_backups(new_cluster, 1)
+    node = cluster.nodes[2]
+    node.arguments += ["--feature-level-max", "10"]
+    refuses_to_run(node, "remove its feature-level-max")
+    del node.arguments[-2:]
     node.launch()
     assert node.says("remembers writes that it lacks")
     until_healthy(cluster)

@@ -40,7 +40,7 @@ final class HistoryExchange: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        if let peer = peerAtUnsupportedLevel { stopIfOutdated(beside: peer) }
+        if let peer = peerAtUnsupportedLevel { stop(beside: peer) }
         if heartbeats.didBeat { exchange(at: now) }
         guard gatherEnd != .distantFuture, node.gate.expectsReports else { return nil }
         let end = gatherEnd ?? (node.gate.isEnabled && ledger.current.peers.isEmpty ? now : now + Self.gatherTime)
@@ -50,9 +50,16 @@ final class HistoryExchange: CoreService {
         return nil
     }
 
-    /// The metadata's only voter commits every change of the feature level. If it lacks one, it runs from a backup.
-    private func stopIfOutdated(beside peer: VoterID) {
-        guard isSoleMetadataVoter, !ledger.current.retired.contains(peer) else { return peerAtUnsupportedLevel = nil }
+    /// This node cannot be checked, and may be a backup that would acknowledge writes beside the cluster.
+    private func stop(beside peer: VoterID) {
+        guard !ledger.current.retired.contains(peer) else { return peerAtUnsupportedLevel = nil }
+        guard isSoleMetadataVoter else {
+            return context.environment.crash(
+                "node \(peer.node) has a higher feature level than this node supports: upgrade this node, or remove its feature-level-max. "
+                    + "If it has served clients from a backup, keep a copy of its data directory and start it with an empty one. "
+                    + "To downgrade, stop and restore all nodes together [feature_level_unsupported]")
+        }
+        // The only voter commits every change of the level. If it lacks one, it is a backup, and may not know any peer at its next start.
         if node.hasCaughtUp { ClusterEpoch(node).retireOwnDirectory(witness: peer.node) }
     }
 
@@ -70,7 +77,7 @@ final class HistoryExchange: CoreService {
         if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
         guard ledger.current.isWitnessed else {
             for peer in node.peerVoters.all.keys.sorted() where node.gate.expectsReport(from: peer) { report(to: peer) }
-            return
+            return noteUnwitnessedActivity()
         }
         let (progress, living) = (progress, node.nodes.living)
         for peer in node.peerVoters.all.keys.sorted() {
@@ -104,6 +111,14 @@ final class HistoryExchange: CoreService {
         else { return }
         ledger.update { $0.lastActiveRun = run }
         nextSave = nextSave.map { _ in .origin }
+    }
+
+    /// A majority that works below the level of the reports may consist of backups. If so, it has begun a second history.
+    private func noteUnwitnessedActivity() {
+        guard node.hasCaughtUp, !node.gate.expectsReports, let level = context.gateway.controller?.image.featureLevel,
+            level < .journalWitnesses, context.replication.replica(.metadata)?.configuration.voters.count ?? 0 > 1
+        else { return }
+        ledger.update { $0.lastActiveRun = $0.starts.last?.run ?? 0 }
     }
 
     private func saveIfDue(at now: Instant) {

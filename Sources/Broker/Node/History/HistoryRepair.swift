@@ -113,7 +113,8 @@ final class HistoryRepair: CoreService {
             if !awaited.isEmpty {
                 "start node \(names), which may have the only copy; if its disk is lost, start it with an empty data directory"
             } else if needsRecovery {
-                "no other replica is sure to have the data: run `martlet cluster recover --execute` to continue with what is left"
+                "no other replica is sure to have the data: run `martlet cluster recover --execute` to continue with what is left. "
+                    + "If this node has served clients from a backup, keep a copy of its data directory and start it empty instead"
             } else {
                 "wait: the node is repairing itself from the other nodes"
             }

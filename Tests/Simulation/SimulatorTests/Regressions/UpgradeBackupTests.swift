@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Node
+import Raft
 import Replication
 import Storage
 import Testing
@@ -26,11 +27,7 @@ import Testing
     @Test(arguments: UInt64(1)...20) func aBackupFormsNoMajorityWithALaggingNode(seed: UInt64) throws {
         let cluster = try clusterBeforeUpgrade(seed: seed)
         let restored: SimulatedNode = cluster.world.nodes[2]
-        cluster.kill(3)
-        let backup: SimulatedDisk = restored.disk.snapshot()
-        cluster.start(3)
-        try cluster.run(until: "node 2 is a witness") { cluster.node(2)?.history.ledger.saved.witness(of: NodeID(3)) != nil }
-
+        let backup: SimulatedDisk = try backUpAndUpgrade(cluster)
         cluster.isolate(2)
         try #require(try cluster.append(.record(), on: 1) == .success(0))
         cluster.kill(1)
@@ -56,10 +53,28 @@ import Testing
         #expect(try cluster.append(.record(), on: leader) == .success(0))
     }
 
-    @Test func oneOfSeveralVotersKeepsItsDataBesideAnUnsupportedLevel() throws {
-        let cluster = try clusterBeforeUpgrade(seed: 1)
-        cluster.node(3)?.announced(.journalWitnesses, by: cluster.world.nodes[0].voter)
-        try cluster.run(for: .seconds(2))
-        #expect(cluster.node(3)?.history.ledger.current.retired == [])
+    @Test(arguments: UInt64(1)...10) func aBackupFollowsNoLeaderBeforeItIsChecked(seed: UInt64) throws {
+        let cluster = try clusterBeforeUpgrade(seed: seed)
+        let backup: SimulatedDisk = try backUpAndUpgrade(cluster)
+        cluster.kill(3)
+        try cluster.run(for: .seconds(2) + .milliseconds(seed * 37))
+        HistoryFaults.rollBack(cluster.world.nodes[2], to: backup, in: cluster.world)
+        cluster.start(3)
+        var hasReport: Bool { cluster.node(3)?.history.ledger.current.isWitnessed == true }
+        try cluster.run(until: "the node hears from a peer") {
+            hasReport || cluster.node(3)?.history.loss == .proven || cluster.core(3)?.replication.replica(.metadata)?.leader != nil
+        }
+        #expect(hasReport)
+    }
+
+    /// - Returns: node 3's disk from before the upgrade.
+    private func backUpAndUpgrade(_ cluster: ScriptedCluster) throws -> SimulatedDisk {
+        cluster.kill(3)
+        let backup: SimulatedDisk = cluster.world.nodes[2].disk.snapshot()
+        cluster.start(3)
+        try cluster.run(until: "the others are witnesses") {
+            [1, 2].allSatisfy { cluster.node($0)?.history.ledger.saved.witness(of: NodeID(3)) != nil }
+        }
+        return backup
     }
 }
