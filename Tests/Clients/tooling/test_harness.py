@@ -96,6 +96,33 @@ def test_every_test_is_of_exactly_one_kind(tmp_path: Path) -> None:
         assert status == 0 and runs in output and left not in output
 
 
+LEAVES_A_CONSUMER = """
+import gc
+from confluent_kafka import Consumer
+from harness.leftovers import is_librdkafka_running
+from harness.waiting import until
+
+@pytest.fixture
+def cluster():
+    yield
+    until("the consumer is destroyed", lambda: not is_librdkafka_running(), timeout=5)
+
+@pytest.mark.sleeps
+def test_it(cluster):
+    gc.disable()
+    cycle = [Consumer({"group.id": "left"})]
+    cycle.append(cycle)
+"""
+
+
+def test_a_leftover_consumer_is_destroyed_before_its_cluster_stops(tmp_path: Path, pytestconfig: pytest.Config) -> None:
+    status, output = run_pytest(tmp_path, LEAVES_A_CONSUMER)
+    assert status == 1 and "1 passed, 1 error" in output
+    status, output = run_pytest(tmp_path, LEAVES_A_CONSUMER, "-p", "harness.leftovers")
+    assert status == 0, output
+    assert pytestconfig.pluginmanager.has_plugin("harness.leftovers")
+
+
 def test_only_a_scenario_listed_as_racy_is_replayed_again() -> None:
     family = "groups_classic"
     racy = behaviour.listed(behaviour.RACY, family)
