@@ -1,4 +1,4 @@
-"""A pytest plugin: destroys the librdkafka clients that a test leaves behind, before its nodes stop.
+"""A pytest plugin: destroys the librdkafka clients that a passed test leaves behind, before its nodes stop.
 
 A client in a reference cycle keeps running until the garbage collector finds it. librdkafka 2.16 can deadlock when such a consumer loses
 all brokers. Its destructor then blocks whichever thread collects it, and an unrelated test times out.

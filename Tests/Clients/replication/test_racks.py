@@ -3,6 +3,7 @@
 import json
 import threading
 import time
+from collections.abc import Callable, Iterator
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -66,6 +67,20 @@ class Reader:
             assert self.consumer.poll(0.1) is None
 
 
+@pytest.fixture
+def new_reader(new_cluster: Callable[..., Cluster]) -> Iterator[Callable[[Cluster, str], Reader]]:
+    """Closes the consumers, also after a failure. It depends on `new_cluster` so that the nodes still run then."""
+    readers: list[Reader] = []
+
+    def make(cluster: Cluster, rack: str) -> Reader:
+        readers.append(Reader(cluster, rack))
+        return readers[-1]
+
+    yield make
+    for reader in readers:
+        reader.consumer.close()
+
+
 def in_racks(cluster: Cluster) -> Cluster:
     """Node N stands in rack zone-N."""
     for number, node in enumerate(cluster.nodes, 1):
@@ -91,7 +106,7 @@ def values(start: int, count: int) -> list[bytes]:
 
 
 @pytest.mark.measures
-def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
+def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster, new_reader):
     cluster = in_racks(new_cluster(3, {"replica.selector.class": SELECTOR}, start=False))
     admin = AdminClient({"bootstrap.servers": cluster.address})
     racks = {node.id: node.rack for node in admin.describe_cluster().result(DEADLINE).nodes}
@@ -99,7 +114,7 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
     leader = cluster.nodes.index(cluster.leader(TOPIC, 0)) + 1
     near = leader % 3 + 1
     produce(cluster, values(0, 5000))
-    reader = Reader(cluster, f"zone-{near}")
+    reader = new_reader(cluster, f"zone-{near}")
     reader.read(5000)
     reader.settle(near)
     # A fetch that waits there is woken.
@@ -113,17 +128,17 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(new_cluster):
     reader.read(5101)
     assert reader.values == values(0, 5101) and reader.offsets == list(range(5101))
     reader.settle(1 + cluster.nodes.index(cluster.leader(TOPIC, 0)))
-    stranger = Reader(cluster, "elsewhere")
+    stranger = new_reader(cluster, "elsewhere")
     stranger.read(5101)
     stranger.settle(1 + cluster.nodes.index(cluster.leader(TOPIC, 0)))
 
 
-def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster):
+def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster, new_reader):
     cluster = in_racks(new_cluster(3, {"replica.selector.class": SELECTOR}, start=False))
     count = 3000
     writer = threading.Thread(target=produce, args=(cluster, values(0, count), 0.005))
     writer.start()
-    readers = [Reader(cluster, f"zone-{number}") for number in (1, 2, 3)]
+    readers = [new_reader(cluster, f"zone-{number}") for number in (1, 2, 3)]
     for round in range(3):
         for reader in readers:
             reader.read((round + 1) * count // 5)
@@ -140,11 +155,11 @@ def test_a_consumer_in_a_rack_misses_nothing_while_leaders_change(new_cluster):
     assert any(len(set(reader.nodes)) > 1 for reader in readers)
 
 
-def test_without_the_selector_racks_change_nothing(new_cluster):
+def test_without_the_selector_racks_change_nothing(new_cluster, new_reader):
     cluster = in_racks(new_cluster(3, start=False))
     leader = cluster.nodes.index(cluster.leader(TOPIC, 0)) + 1
     produce(cluster, values(0, 100))
-    reader = Reader(cluster, f"zone-{leader % 3 + 1}")
+    reader = new_reader(cluster, f"zone-{leader % 3 + 1}")
     reader.read(100)
     reader.settle(leader)
     assert reader.nodes == [leader]
