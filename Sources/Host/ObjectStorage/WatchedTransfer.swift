@@ -17,7 +17,8 @@ final class WatchedTransfer: HTTPClientResponseDelegate {
         let description: String
     }
 
-    /// An upload makes progress whenever the socket has accepted a piece of this size.
+    /// An upload makes progress whenever the socket has accepted a piece of this size. Larger pieces would save up to a tenth of the
+    /// upload's CPU, but each must pass within the timeout, also on a link that starts fast and then slows down.
     private static let pieceBytes = 64 << 10
 
     private let request: HTTPClient.Request
