@@ -293,7 +293,9 @@ def test_a_transaction_that_spans_the_restore_of_a_single_node_cannot_commit(new
 def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[..., Node], declared: bool) -> None:
     node = new_node()
     # The current Java client stalls only at times: it forgets its epochs if it happens to bootstrap again.
-    with Group(node, "java" if declared else "java-2.6", partitions=1) as java, Group(node, "confluent", partitions=1) as librdkafka:
+    library = "java" if declared else "java-2.6"
+    # Automatic commits include the leader epoch. Without it, a consumer that happens to rebalance cannot notice the lost record.
+    with Group(node, library, partitions=1, commit="auto" if declared else "revoke") as java, Group(node, "confluent", partitions=1) as librdkafka:
 
         def write_and_await(*offsets: int) -> None:
             for group in (java, librdkafka):
