@@ -28,6 +28,7 @@ package struct Server {
 
     /// Create only one per process, because it bootstraps swift-metrics.
     package init(_ options: ServeOptions) throws {
+        Signals.exitOnEarlyTermination()
         var options = options
         var reservations: [PortReservation] = []
         try options.assignPorts { host, key in
@@ -128,6 +129,8 @@ package struct Server {
             node.gateway.recovery.restrict(true)
             try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, connections: connections)
         }
+        // Whoever sees an open port may stop the node at once.
+        let termination: AsyncStream<Void> = await Signals.watchTermination()
         node.gateway.recovery.restrict(false)
         try await listeners.open(node.gateway.connections, connections: connections)
         let registry = try await openRegistry(of: node, listeners)
@@ -144,15 +147,9 @@ package struct Server {
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }
-        try await Signals.termination {
-            try readyFile?.write(options, node)
-            ServiceManager(logger: logger).reportServing()
-            guard options.replacesKafka else { return }
-            let phrases = "started (kafka.server.KafkaServer); Kafka Server started; Transitioning from RECOVERY to RUNNING"
-            // Such a tool would wait forever if the log level hid this line.
-            let level: Logger.Level = Swift.max(.info, logger.logLevel)
-            logger.log(level: level, "for tools that wait for Kafka's log: [KafkaServer id=\(configuration.id)] \(phrases)")
-        }
+        try readyFile?.write(options, node)
+        announceReadiness()
+        for await _ in termination { break }
         do { try readyFile?.remove() } catch { logger.warning("\(error)") }
         for task in [returning] + updates { task.cancel() }
         admin.stops()
@@ -183,6 +180,15 @@ package struct Server {
     private static let stopTime: Duration = .seconds(7)
     /// The checkpoints get at least this long, however long the earlier steps took.
     private static let checkpointTimeMin: Duration = .seconds(1)
+
+    private func announceReadiness() {
+        ServiceManager(logger: logger).reportServing()
+        guard options.replacesKafka else { return }
+        let phrases = "started (kafka.server.KafkaServer); Kafka Server started; Transitioning from RECOVERY to RUNNING"
+        // Such a tool would wait forever if the log level hid this line.
+        let level: Logger.Level = Swift.max(.info, logger.logLevel)
+        logger.log(level: level, "for tools that wait for Kafka's log: [KafkaServer id=\(options.node.id)] \(phrases)")
+    }
 
     private func openRegistry(of node: Node, _ listeners: NodeListeners) async throws -> RegistryServer? {
         guard let port = options.registry else { return nil }

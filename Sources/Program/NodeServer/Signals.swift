@@ -4,11 +4,15 @@ import Foundation
 /// Waits for POSIX signals, or runs handlers for them.
 package enum Signals {
     /// Returns at the first SIGTERM or SIGINT. A second one ends the process at once.
-    /// - Parameter watching: runs as soon as no such signal can be missed. A program may send one as soon as the node is ready.
-    package static func termination(watching: () throws -> Void) async rethrows {
+    package static func termination() async {
+        for await _ in await watchTermination() { return }
+    }
+
+    /// Returns a stream that delivers the first SIGTERM or SIGINT from now on. A second one ends the process at once.
+    static func watchTermination() async -> AsyncStream<Void> {
         let (signals, arrivals) = AsyncStream.makeStream(of: Void.self)
         for number in [SIGTERM, SIGINT] {
-            signal(number, SIG_IGN)
+            // Dispatch installs its own handler when it registers the source. Ignoring the signal until then could lose it.
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             // The handler holds its source: it lives as long as the process.
             source.setEventHandler {
@@ -22,8 +26,13 @@ package enum Signals {
                 source.resume()
             }
         }
-        try watching()
-        for await _ in signals { return }
+        return signals
+    }
+
+    /// Lets SIGTERM and SIGINT end the process until it watches for them. Linux drops unhandled signals to a container's first process.
+    static func exitOnEarlyTermination() {
+        guard getpid() == 1 else { return }
+        for number in [SIGTERM, SIGINT] { signal(number) { _exit(128 + $0) } }
     }
 
     /// Do this only once. Dispatch then installs its own handler, and replacing that would keep the signal from all sources.

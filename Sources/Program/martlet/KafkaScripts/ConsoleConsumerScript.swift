@@ -36,7 +36,7 @@ struct ConsoleConsumerScript: KafkaScript {
             // Neither a closed pipe nor a signal may end the process before it has left the group.
             signal(SIGPIPE, SIG_IGN)
             let signals = Task {
-                await Signals.termination {}
+                await Signals.termination()
                 if !Task.isCancelled { isInterrupted.store(true, ordering: .relaxed) }
             }
             defer { signals.cancel() }

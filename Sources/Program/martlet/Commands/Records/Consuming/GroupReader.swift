@@ -31,7 +31,7 @@ final class GroupReader: Sendable {
         // A closed pipe must not end the process before it has left the group.
         signal(SIGPIPE, SIG_IGN)
         let signals = Task {
-            await Signals.termination {}
+            await Signals.termination()
             if !Task.isCancelled { isInterrupted.store(true, ordering: .relaxed) }
         }
         defer { signals.cancel() }

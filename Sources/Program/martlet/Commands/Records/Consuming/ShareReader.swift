@@ -34,7 +34,7 @@ final class ShareReader: Sendable {
         // A closed pipe must not end the process before it has released its records.
         signal(SIGPIPE, SIG_IGN)
         let signals = Task {
-            await Signals.termination {}
+            await Signals.termination()
             if !Task.isCancelled { isInterrupted.store(true, ordering: .relaxed) }
         }
         defer { signals.cancel() }
