@@ -28,7 +28,6 @@ package struct Server {
 
     /// Create only one per process, because it bootstraps swift-metrics.
     package init(_ options: ServeOptions) throws {
-        Signals.exitOnEarlyTermination()
         var options = options
         var reservations: [PortReservation] = []
         try options.assignPorts { host, key in

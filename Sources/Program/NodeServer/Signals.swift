@@ -30,7 +30,7 @@ package enum Signals {
     }
 
     /// Lets SIGTERM and SIGINT end the process until it watches for them. Linux drops unhandled signals to a container's first process.
-    static func exitOnEarlyTermination() {
+    package static func exitOnEarlyTermination() {
         guard getpid() == 1 else { return }
         for number in [SIGTERM, SIGINT] { signal(number) { _exit(128 + $0) } }
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterTools
 import NodeConfig
+import NodeServer
 
 /// The root command.
 @main
@@ -30,6 +31,7 @@ struct Martlet: AsyncParsableCommand {
         ])
 
     static func main() async {
+        Signals.exitOnEarlyTermination()
         if let script = KafkaScripts.script(at: CommandLine.arguments[0]) {
             exit(withError: ExitCode(await script.main(Array(CommandLine.arguments.dropFirst()))))
         }

@@ -1,4 +1,4 @@
-"""A node never loses a SIGTERM, however early it arrives."""
+"""A node that is still starting obeys SIGTERM."""
 
 import os
 import signal
