@@ -14,6 +14,9 @@ let settings: [SwiftSetting] =
 // The second flag keeps the compiler from type-checking each of these modules twice: once for its interface and once for its code.
 let settingsUnoptimised = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
+// For administration that runs inside a node. Without any optimisation, a large request would delay the Raft groups of its core.
+let settingsSmall = settings + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+
 let algorithms: Target.Dependency = .product(name: "Algorithms", package: "swift-algorithms")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let bytes: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
@@ -52,7 +55,11 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 // Lowest first: a target may depend only on targets above it (ARCHITECTURE.md).
 let package = Package(
     name: "martlet",
-    products: [.executable(name: "martlet", targets: ["martlet"]), .library(name: "KafkaClient", targets: ["KafkaClient"])],
+    products: [
+        .executable(name: "martlet", targets: ["martlet"]),
+        .executable(name: "martlet-simulator", targets: ["martlet-simulator"]),
+        .library(name: "KafkaClient", targets: ["KafkaClient"]),
+    ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
@@ -160,14 +167,14 @@ let package = Package(
                 "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
                 "ClusterMetadata",
                 "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
-            ]),
+            ], flags: settingsSmall),
         module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
                 "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination",
                 bytes,
-            ]),
+            ], flags: settingsSmall),
         module(
             "ArchiveRestore",
             [
@@ -212,13 +219,15 @@ let package = Package(
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
                 "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
                 metrics,
-            ]),
+            ], flags: settingsSmall),
+        module("SimulatedDisk", ["Environment"]),
         module(
             "Simulator",
             [
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", bytes,
+                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", "SimulatedDisk",
+                bytes,
             ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",
@@ -260,14 +269,16 @@ let package = Package(
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
                 "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
+        module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
+        executable("martlet-simulator", ["Environment", "SimulateOptions", "Simulator", argumentParser], flags: settingsUnoptimised),
         executable(
             "martlet",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
                 "ClusterHealth", "Raft", "Journal", "RecordLog", "ClusterMetadata", "GroupCoordinator", "Platform", "TransportSecurity",
-                "ObjectStorage", "AdminAPI", "Simulator", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
+                "ObjectStorage", "AdminAPI", "KafkaClient", "Bench", "Browsing", "NodeConfig", "ClusterTools", "NodeServer",
                 "HTTPFetch", "GroupAssignment", "RecordFormats", "Node", "ArchiveFormat", "DisplayText", "ArchiveRestore", "PeerCalls",
-                argumentParser, bytes,
+                "SimulateOptions", argumentParser, bytes,
             ], flags: settingsUnoptimised),
 
         // Tools
@@ -282,7 +293,7 @@ let package = Package(
         // Tests
         module(
             "NodeFixtures",
-            ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "Simulator", bytes],
+            ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
             path: "Tests/Broker/NodeFixtures"),
         executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/Broker/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
@@ -298,7 +309,7 @@ let package = Package(
             ["Environment", "KafkaProtocol", "KafkaMessages", "SchemaModel", "schema-compiler", bytes], exclude: ["Vectors"]),
         tests("KafkaRecordsTests", ["KafkaRecords", "CChecksums", bytes]),
         tests("StorageTests", ["Storage", "Environment", "KafkaRecords", "RecordLog", "ArchiveFormat", bytes]),
-        tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Simulator", bytes]),
+        tests("ArchiveFormatTests", ["ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "SimulatedDisk", bytes]),
         tests("TieredStorageTests", ["TieredStorage", "ArchiveFormat", "Environment", "KafkaRecords", "RecordLog", "Storage", bytes]),
         tests("SchemaRegistryTests", ["SchemaRegistry", "Authorization", "Environment", "KafkaProtocol", "RecordFormats", bytes]),
         tests(
@@ -312,14 +323,14 @@ let package = Package(
             "MirrorTests",
             [
                 "Mirror", "ClusterMetadata", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords", "Node",
-                "NodeFixtures", "RecordLog", "Simulator", "Storage", bytes,
+                "NodeFixtures", "RecordLog", "SimulatedDisk", "Storage", bytes,
             ]),
         tests("RaftTests", ["Raft", "Environment", bytes], exclude: ["Transcripts"]),
-        tests("JournalTests", ["Journal", "Raft", "Simulator", bytes]),
-        tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "Simulator", bytes]),
+        tests("JournalTests", ["Journal", "Raft", "SimulatedDisk", bytes]),
+        tests("ReplicationTests", ["Replication", "Journal", "Raft", "Environment", "SimulatedDisk", bytes]),
         tests("PeerProtocolTests", ["PeerProtocol", "Environment", "KafkaProtocol", "Raft", "Replication", bytes]),
-        tests("RecordLogTests", ["RecordLog", "KafkaRecords", "Platform", "Simulator", bytes]),
-        tests("CoordinationTests", ["Coordination", "Environment", "Journal", "Raft", "Replication", "Simulator", bytes]),
+        tests("RecordLogTests", ["RecordLog", "KafkaRecords", "Platform", "SimulatedDisk", bytes]),
+        tests("CoordinationTests", ["Coordination", "Environment", "Journal", "Raft", "Replication", "SimulatedDisk", bytes]),
         tests(
             "ClusterMetadataTests",
             ["ClusterMetadata", "Authentication", "Authorization", "Quotas", "Environment", "KafkaProtocol", "Replication", bytes]),
@@ -333,7 +344,7 @@ let package = Package(
             [
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "Simulator", "AdminHandlers", "PeerCalls",
+                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls",
                 "ArchiveFormat", "ShareDelivery", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
@@ -359,8 +370,9 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
                 "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", "Mirror", bytes,
+                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", bytes,
             ]),
+        tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
         tests("ObjectStorageTests", ["ObjectStorage", "Environment", bytes, nioHTTP1]),
         tests("SeaweedMQTests", ["SeaweedMQ", "Environment", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf]),
@@ -389,13 +401,13 @@ let layers: KeyValuePairs<String, [String]> = [
     "Broker": [
         "ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore",
     ],
-    "Simulation": ["Simulator"],
+    "Simulation": ["SimulatedDisk", "Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
         "CConsoleFiles", "AdminAPI",
     ],
     "ClientSide": ["KafkaClient", "Bench", "Browsing"],
-    "Program": ["NodeConfig", "ClusterTools", "WebConsole", "NodeServer", "martlet"],
+    "Program": ["NodeConfig", "ClusterTools", "WebConsole", "NodeServer", "SimulateOptions", "martlet", "martlet-simulator"],
     "Tools": ["SchemaModel"],
 ]
 for (layer, modules) in layers {

@@ -1,5 +1,5 @@
-# A Martlet node, built from the sources: one static program, a shell, and front ends for Kafka's scripts. scripts/package makes the same image
-# without Docker.
+# A Martlet node, built from the sources: one static program, its simulator, a shell, and front ends for Kafka's scripts. scripts/package makes the
+# same image without Docker.
 #
 #   docker build -f docker/Dockerfile -t martlet .
 #   docker run -p 9092:9092 -v martlet:/var/lib/martlet martlet
@@ -7,15 +7,15 @@
 FROM swift:6.3-bookworm AS build
 # The scripts would install these themselves, but again after each change of the sources.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends busybox-static ca-certificates libexpat1-dev libicu-dev liblz4-dev libpcre2-dev libsnappy-dev libssl-dev \
-        libyaml-0-2 libzstd-dev netcat-openbsd pkg-config zlib1g-dev \
+    && apt-get install -y --no-install-recommends busybox-static ca-certificates libexpat1-dev libicu-dev liblz4-dev libmimalloc-dev libpcre2-dev libsnappy-dev \
+        libssl-dev libyaml-0-2 libzstd-dev netcat-openbsd pkg-config zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /martlet
 COPY . .
 # Of .git only the references are here. Git reads them if there is a folder for objects.
 RUN --mount=type=cache,target=/martlet/.build,sharing=locked \
-    MARTLET_CACHE=/martlet/.build/cache scripts/build martlet \
-    && cp .build/bin/martlet /tmp/martlet \
+    MARTLET_CACHE=/martlet/.build/cache scripts/build programs \
+    && cp .build/bin/martlet .build/bin/martlet-simulator /tmp \
     && if [ -d .git ]; then mkdir -p .git/objects .git/refs && packaging/stamp /tmp/martlet "$(git rev-parse --short=12 HEAD)"; fi \
     && packaging/image-root /tmp/martlet /out
 

@@ -6,7 +6,7 @@ package import KafkaProtocol
 package import NIOCore
 package import Node
 import Replication
-package import Simulator
+package import SimulatedDisk
 import Synchronization
 
 /// A whole node of two cores, whose disk is simulated and whose time goes only when told.

@@ -1,5 +1,7 @@
 """`martlet simulate` as scripts use it: one story a seed in every process, and what its end says."""
 
+import pathlib
+import shutil
 import subprocess
 
 import pytest
@@ -56,3 +58,12 @@ def test_a_seed_is_the_same_story_in_every_process():
     assert [status for status, _ in runs] == [0, 0]
     hashes = [[line for line in lines if line.startswith("seed ")] for _, lines in runs]
     assert hashes[0] == hashes[1] and len({line.split()[2] for line in hashes[0]}) == 12
+
+
+def test_a_missing_simulator_is_named_and_is_no_finding(tmp_path: pathlib.Path) -> None:
+    command = [shutil.copy(binary(), tmp_path), "simulate", "--seeds", "1", "--nodes", "1"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=280)
+    assert done.returncode == 127 and f"{tmp_path}/martlet-simulator: No such file" in done.stderr
+
+    (tmp_path / "martlet-simulator").symlink_to(pathlib.Path(binary()).resolve().with_name("martlet-simulator"))
+    assert subprocess.run(command, capture_output=True, timeout=280).returncode == 0

@@ -23,6 +23,7 @@ from harness.waiting import DEADLINE
 pytestmark = pytest.mark.computes(seconds=100)
 
 BUILT = ROOT / ".build/bin/martlet"
+SIMULATE = ("simulate", "--seeds", "1", "--nodes", "1")
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
@@ -118,6 +119,7 @@ def test_the_tarball_needs_nothing_but_the_kernel(packages: Path, root: Path, tm
     assert (prefix / "man/man1/martlet.1.gz").exists(), "the system's link was replaced"
     with serving(tmp_path, *inside(root), "martlet", "serve") as node:
         write_and_read(node)
+    assert run(*inside(root), "martlet", *SIMULATE).endswith("all is well\n")
     for file in (prefix / "share/martlet/files").read_text().splitlines():
         (prefix / file).unlink()
     assert [path for path in prefix.rglob("*") if not path.is_dir()] == []
@@ -153,6 +155,7 @@ def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Pat
 
     run(*dpkg, "--install", "/martlet.deb")
     assert enabled.is_symlink()
+    assert run(*inside(root), "martlet", *SIMULATE).endswith("all is well\n")
     assert run(*inside(root), "stat", "-c", "%U %a", "/var/lib/martlet") == "martlet 750\n"
     share = root / "usr/share"
     for completion in ("bash-completion/completions/martlet", "zsh/vendor-completions/_martlet", "fish/vendor_completions.d/martlet.fish"):
@@ -197,6 +200,7 @@ def test_the_image_serves_as_its_configuration_says(packages: Path, root: Path, 
     with serving(tmp_path, *container, *config["Entrypoint"], *config["Cmd"]) as node:
         write_and_read(node)
         run(*container, *config["Healthcheck"]["Test"][1:], "--admin", f"127.0.0.1:{node.admin_port}", "--timeout", "30")
+    assert run(*container, *config["Entrypoint"], *SIMULATE).endswith("all is well\n")
 
 
 def test_a_clone_installs_and_quickstart_takes_what_is_there(root: Path) -> None:

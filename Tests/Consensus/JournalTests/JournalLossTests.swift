@@ -1,7 +1,7 @@
 import Environment
 import Journal
 import Raft
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// A journal whose host reviews its end, and continues after a loss.

@@ -2,7 +2,7 @@ import Environment
 import Journal
 import NIOCore
 import Raft
-import Simulator
+import SimulatedDisk
 
 /// One seeded life of a journal: random batches of many groups, crashes at any point, failing syncs, a full disk; after each crash it is
 /// opened again and compared with a model.

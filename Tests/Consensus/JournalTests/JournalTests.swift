@@ -2,7 +2,7 @@ import Environment
 import Journal
 import NIOCore
 import Raft
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite struct JournalTests {

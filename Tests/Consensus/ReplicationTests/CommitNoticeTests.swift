@@ -1,7 +1,7 @@
 import Environment
 import NIOCore
 import Raft
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import Replication

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Raft
+import SimulatedDisk
 import Simulator
 import Testing
 

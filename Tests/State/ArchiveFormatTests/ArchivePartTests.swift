@@ -2,7 +2,7 @@ import ArchiveFormat
 import Environment
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Synchronization
 import Testing
 

@@ -2,7 +2,7 @@ import ArchiveFormat
 import Environment
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite("A piece of a log in the archive")

@@ -2,7 +2,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 
 /// A batch of one record, whose timestamp is 1000 plus its offset.
 func batch(at offset: Int64, valueBytes: Int = 20) throws -> LogBatch {

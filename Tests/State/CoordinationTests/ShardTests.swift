@@ -2,7 +2,7 @@ import Coordination
 import Environment
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite struct ShardTests {
@@ -55,7 +55,9 @@ import Testing
         let later = Answers()
         get("r1", at: next, later)
         cluster.settle()
-        #expect(later.values == [Int64((1...20).filter { $0 % 3 == 1 }.reduce(0, +))])
+        let added: [Int64] = (1...20).filter { (number: Int64) in number % 3 == 1 }
+        let sum: Int64 = added.reduce(0, +)
+        #expect(later.values == [sum])
     }
 
     @Test func pendingRequestsGetOneUnknownOutcomeWhenLeadershipIsLost() throws {

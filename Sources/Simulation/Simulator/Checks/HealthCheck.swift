@@ -3,6 +3,7 @@ import ClusterMetadata
 import Environment
 import Gateway
 import Node
+import SimulatedDisk
 
 /// Compares every node's health verdict with the truth: first in the calm cluster, then after each of several faults.
 ///

@@ -6,6 +6,7 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
+import SimulatedDisk
 
 /// After the clients have finished, two of three nodes lose history at once, while the third has everything.
 ///

@@ -1,4 +1,5 @@
 import Environment
+import SimulatedDisk
 
 /// The environment of a shadow replica, which only replays entries: a disk and frozen clocks.
 final class ShadowEnvironment: NodeEnvironment, Clock, CoreHost, Lane {

@@ -1,4 +1,5 @@
 import Environment
+import SimulatedDisk
 import Synchronization
 
 /// The environment of one incarnation of a simulated node.

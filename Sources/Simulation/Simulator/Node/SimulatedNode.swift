@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import Node
 import Replication
+import SimulatedDisk
 
 /// One simulated node: its disk and clock, which survive restarts, and its running process, if any. A "life" is one incarnation.
 final class SimulatedNode {

@@ -3,6 +3,7 @@ import KafkaRecords
 import Node
 import RecordLog
 import Replication
+import SimulatedDisk
 import Storage
 
 /// Damages the partition files of one node: flipped bits, and truncated or missing files. The other nodes' disks stay healthy, so no client

@@ -1,4 +1,5 @@
 import Environment
+import SimulatedDisk
 
 /// Takes synced data from the disk of a node that is down.
 enum HistoryDamage: CaseIterable {

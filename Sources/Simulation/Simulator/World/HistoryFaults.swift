@@ -1,6 +1,7 @@
 import Environment
 import Node
 import Replication
+import SimulatedDisk
 
 /// Rolls back a node's disk, or damages its journal or a checkpoint, while the clients work and the other faults go on.
 ///

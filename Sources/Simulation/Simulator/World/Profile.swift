@@ -1,4 +1,5 @@
 import Environment
+import SimulatedDisk
 
 /// The parameters of one simulation: cluster size, limits, workload and faults. Drawn from the seed, so that each seed tests a different
 /// mix.

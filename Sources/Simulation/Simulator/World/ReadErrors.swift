@@ -37,7 +37,7 @@ struct ReadErrors {
 
     /// Ends the flaky sectors, which a scrub may miss. The bad ones stay until the node has replaced their files.
     static func calm(_ victim: SimulatedNode, in world: SimulatedWorld) {
-        victim.disk.image.withLock { $0.badSectors.recoverFlaky() }
-        if victim.disk.image.withLock({ $0.badSectors.failedReads }) > 0 { world.saw(.readFailed) }
+        victim.disk.recoverFlakySectors()
+        if victim.disk.failedReads > 0 { world.saw(.readFailed) }
     }
 }

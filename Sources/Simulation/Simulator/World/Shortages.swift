@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import Node
 import Replication
+import SimulatedDisk
 
 /// Exhausted descriptors and inodes, and stuck connections, for the seeds with ``Profile/hasShortages``. None of them may stop a node.
 struct Shortages {

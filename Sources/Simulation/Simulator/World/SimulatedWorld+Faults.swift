@@ -1,4 +1,5 @@
 import Environment
+import SimulatedDisk
 
 // Fault injection.
 

@@ -4,6 +4,7 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
+import SimulatedDisk
 import Storage
 
 /// A cluster, its clients and its faults on one event queue. Runs the production code of entire nodes, driven by a seed.

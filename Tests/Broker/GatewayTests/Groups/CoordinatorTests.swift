@@ -16,7 +16,9 @@ import Testing
         // "polygenelubricants".hashCode() is Int32.min: without its sign, 0.
         #expect(placement.group(for: "polygenelubricants").rawValue == 1)
         // Beyond the basic plane Java counts two units.
-        #expect(placement.group(for: "\u{1F600}").rawValue == UInt64((0xD83D * 31 + 0xDE00) % 50 + 1))
+        let hash: UInt64 = 0xD83D * 31 + 0xDE00
+        let shard: UInt64 = hash % 50 + 1
+        #expect(placement.group(for: "\u{1F600}").rawValue == shard)
     }
 
     @Test(arguments: Int16(0)...6) func everyNodeReturnsAGroupsCoordinator(version: Int16) throws {

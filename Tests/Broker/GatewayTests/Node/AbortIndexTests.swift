@@ -1,15 +1,16 @@
 import ArchiveFormat
 import ClusterMetadata
 import Environment
+import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import Node
 import NodeFixtures
 import Replication
+import SimulatedDisk
 import Testing
 
 @testable import RecordLog
-@testable import Simulator
 @testable import Storage
 
 /// Interleaved transactions on a partition that starts a segment after every four aborts.
@@ -97,14 +98,28 @@ import Testing
         return try #require(result)
     }
 
+    private func bytes(of records: RecordData) throws -> ByteBuffer {
+        switch records {
+        case .bytes(let bytes): return bytes
+        case .pieces(let pieces):
+            var buffer = ByteBuffer()
+            for piece in pieces {
+                switch piece {
+                case .bytes(let bytes): buffer.writeImmutableBuffer(bytes)
+                case .file(let region): buffer.writeImmutableBuffer(try #require(region as? DiskRegion).read())
+                }
+            }
+            return buffer
+        }
+    }
+
     /// The offsets of the transactional records that a `read_committed` consumer delivers, by the rules of Kafka's client.
     private func consume(on node: Int32, bytesMax: Int = 10_000) throws -> [Int64] {
         var (delivered, offset): ([Int64], Int64) = ([], 0)
         while offset < partition(on: node)?.lastStableOffset ?? 0 {
             let outcome = try fetch(offset, bytesMax: bytesMax, on: node).get()
             var (pending, aborting) = (outcome.aborted.sorted { $0.firstOffset < $1.firstOffset }[...], Set<Int64>())
-            var wire = WireBytes()
-            let batches = try RecordBatch.all(in: wire.gather(outcome.records))
+            let batches = try RecordBatch.all(in: bytes(of: outcome.records))
             offset = try #require(batches.last).header.nextOffset
             for header in batches.map(\.header) {
                 while let next = pending.first, next.firstOffset <= header.lastOffset { aborting.insert(pending.removeFirst().producerID) }

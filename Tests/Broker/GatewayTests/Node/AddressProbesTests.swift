@@ -4,7 +4,7 @@ import NIOCore
 import NodeFixtures
 import PeerCalls
 import Replication
-import Simulator
+import SimulatedDisk
 import Synchronization
 import Testing
 

@@ -5,7 +5,7 @@ import NodeFixtures
 import Raft
 import RecordLog
 import Replication
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// A node that was killed while it installed a snapshot finds the checkpoint at its next start, although the file's directory entry may not

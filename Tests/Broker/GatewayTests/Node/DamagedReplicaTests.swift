@@ -7,7 +7,7 @@ import NodeFixtures
 import Raft
 import RecordLog
 import Replication
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import Storage

@@ -3,7 +3,7 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import Node

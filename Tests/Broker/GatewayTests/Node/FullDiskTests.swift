@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 import Node
 import NodeFixtures
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// A node must come up on a full disk: only then can somebody make space through it.

@@ -6,7 +6,7 @@ import NodeFixtures
 import PeerCalls
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Storage
 import Synchronization
 import Testing

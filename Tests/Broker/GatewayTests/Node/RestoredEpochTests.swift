@@ -3,7 +3,7 @@ import Node
 import NodeFixtures
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import Storage

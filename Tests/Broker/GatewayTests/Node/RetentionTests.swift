@@ -4,7 +4,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import NodeFixtures
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// What goes by itself, and when. The node's clock stands in November 2023.

@@ -5,7 +5,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import NodeFixtures
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// What a partition knows of idempotent producers, and for how long.

@@ -6,7 +6,7 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 import Raft
-import Simulator
+import SimulatedDisk
 import Storage
 import Testing
 

@@ -2,7 +2,7 @@ import Environment
 import Foundation
 import Journal
 import Raft
-import Simulator
+import SimulatedDisk
 import Testing
 
 /// A node's data directory as a released version left it, written down by `Tests/Clients/keep_release.py`.

@@ -8,7 +8,7 @@ import NIOCore
 import NodeFixtures
 import Raft
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import Storage

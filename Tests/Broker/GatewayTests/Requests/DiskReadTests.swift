@@ -7,7 +7,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import PeerCalls
-import Simulator
+import SimulatedDisk
 import Storage
 import Synchronization
 import Testing

@@ -6,7 +6,7 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 import Quotas
-import Simulator
+import SimulatedDisk
 import Storage
 import Synchronization
 import Testing

@@ -8,7 +8,7 @@ import Node
 import NodeFixtures
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Synchronization
 import Testing
 

@@ -9,7 +9,7 @@ import NIOCore
 import Node
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Storage
 import Testing
 

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import KafkaProtocol
+import SimulatedDisk
 import Storage
 import Testing
 import TransactionCoordinator

@@ -3,6 +3,7 @@ import Environment
 import Node
 import Raft
 import Replication
+import SimulatedDisk
 import Storage
 import Testing
 

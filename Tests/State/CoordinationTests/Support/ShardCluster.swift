@@ -4,7 +4,7 @@ import Journal
 import NIOCore
 import Raft
 import Replication
-import Simulator
+import SimulatedDisk
 import Synchronization
 
 /// Nodes with one core and one shard each. Nothing moves but by ``step()``: turns, syncs and messages happen when the test says.

@@ -1,7 +1,7 @@
 import Environment
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite struct AppendTests {

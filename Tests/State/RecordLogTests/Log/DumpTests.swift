@@ -2,7 +2,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite struct DumpTests {

@@ -1,6 +1,6 @@
 import Environment
 import NIOCore
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import RecordLog

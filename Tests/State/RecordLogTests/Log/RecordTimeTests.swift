@@ -1,7 +1,7 @@
 import Environment
 import KafkaRecords
 import NIOCore
-import Simulator
+import SimulatedDisk
 import Testing
 
 @testable import RecordLog

@@ -2,7 +2,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 
 /// One random life of a compacted partition's log: records of few keys, cleanings that run while the log goes on, crashes at any step. The
 /// seed decides everything.

@@ -2,7 +2,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 
 /// The log does not hold what the model says.
 struct Violation: Error, CustomStringConvertible {

@@ -1,7 +1,7 @@
 import Environment
 import NIOCore
 import RecordLog
-import Simulator
+import SimulatedDisk
 
 /// A log on a simulated disk, to be crashed and opened again.
 final class LogFixture {

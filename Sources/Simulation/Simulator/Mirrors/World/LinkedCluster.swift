@@ -4,6 +4,7 @@ import Environment
 import Gateway
 import Node
 import Replication
+import SimulatedDisk
 import Storage
 
 /// A partition, by the name that it has in both clusters.

@@ -136,6 +136,12 @@ package final class SimulatedDisk: Disk {
         }
     }
 
+    /// Makes the flaky sectors of ``failReads(of:in:failures:)`` readable again. The other bad sectors stay.
+    package func recoverFlakySectors() { image.withLock { $0.badSectors.recoverFlaky() } }
+
+    /// How many reads have failed at a bad sector.
+    package var failedReads: Int { image.withLock { $0.badSectors.failedReads } }
+
     /// Whether the power has failed (see ``stop(afterChanges:)``) or the next incarnation was created.
     package var isDead: Bool { image.withLock { $0.dead } }
 

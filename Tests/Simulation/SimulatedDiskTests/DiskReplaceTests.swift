@@ -1,5 +1,5 @@
 import Environment
-import Simulator
+import SimulatedDisk
 import Testing
 
 @Suite struct DiskReplaceTests {

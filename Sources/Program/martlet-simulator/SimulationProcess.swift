@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
 
-/// Runs `martlet simulate` in a child process. A violated invariant terminates that process, and is then reported like any other failure.
+/// Runs this program in a child process. A violated invariant terminates that process, and is then reported like any other failure.
 enum SimulationProcess {
     private static let mark = "\u{1}"
 

@@ -1,11 +1,10 @@
-import Environment
-import Node
-import PeerProtocol
-import Replication
+package import Environment
+package import PeerProtocol
+package import Replication
 import Synchronization
 
 /// Routes events from other nodes: to the cluster's bootstrap until this node belongs to a cluster, and then to the node.
-final class PeerEventRouter: PeerEvents {
+package final class PeerEventRouter: PeerEvents {
     private struct State {
         var founding: Founding
         var node: Node?
@@ -21,22 +20,22 @@ final class PeerEventRouter: PeerEvents {
 
     private let state: Mutex<State>
 
-    init(_ founding: Founding) { state = Mutex(State(founding: founding)) }
+    package init(_ founding: Founding) { state = Mutex(State(founding: founding)) }
 
     /// The cluster that this node belongs to, once that is known.
-    func outcome(number: UInt64?) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
+    package func outcome(number: UInt64?) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
 
     /// The nodes that the bootstrap is still waiting for.
-    var missing: [NodeID] { state.withLock { $0.founding.missing } }
+    package var missing: [NodeID] { state.withLock { $0.founding.missing } }
 
     /// Whether a connection attempt has ended for each of these nodes.
-    func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }
+    package func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }
 
     /// Nodes that belong to another cluster.
-    var strangers: [NodeID] { state.withLock { $0.strangers.sorted() } }
+    package var strangers: [NodeID] { state.withLock { $0.strangers.sorted() } }
 
     /// Routes all events to the node from now on.
-    func open(_ node: Node) {
+    package func open(_ node: Node) {
         let present = state.withLock { state in
             // Under the lock, so that no frame overtakes them.
             for (peer, level) in state.levels { node.announced(level, by: peer) }
@@ -46,13 +45,13 @@ final class PeerEventRouter: PeerEvents {
         for voter in present { node.introduced(voter) }
     }
 
-    func announced(_ level: FeatureLevel, by peer: VoterID) {
+    package func announced(_ level: FeatureLevel, by peer: VoterID) {
         state.withLock { state in
             if let node = state.node { node.announced(level, by: peer) } else { state.levels[peer] = level }
         }
     }
 
-    func introduced(_ peer: PeerIntroduction) {
+    package func introduced(_ peer: PeerIntroduction) {
         let node = state.withLock { state in
             state.founding.heard(peer)
             state.present[peer.voter.node] = peer.voter
@@ -63,9 +62,9 @@ final class PeerEventRouter: PeerEvents {
         node?.introduced(peer.voter)
     }
 
-    func connected(to peer: VoterID) {}
+    package func connected(to peer: VoterID) {}
 
-    func disconnected(from peer: NodeID) {
+    package func disconnected(from peer: NodeID) {
         let node = state.withLock { state in
             state.founding.lost(peer)
             state.present[peer] = nil
@@ -74,7 +73,7 @@ final class PeerEventRouter: PeerEvents {
         node?.disconnected(from: peer)
     }
 
-    func unreachable(_ peer: NodeID, isRefused: Bool) {
+    package func unreachable(_ peer: NodeID, isRefused: Bool) {
         let node = state.withLock { state in
             state.tried.insert(peer)
             return state.node
@@ -82,14 +81,14 @@ final class PeerEventRouter: PeerEvents {
         node?.unreachable(peer, isRefused: isRefused)
     }
 
-    func estranged(from peer: NodeID) {
+    package func estranged(from peer: NodeID) {
         state.withLock { state in
             state.tried.insert(peer)
             state.strangers.insert(peer)
         }
     }
 
-    func rejected(_ stranger: PeerIntroduction) { state.withLock { $0.node }?.rejected(stranger.voter.node) }
+    package func rejected(_ stranger: PeerIntroduction) { state.withLock { $0.node }?.rejected(stranger.voter.node) }
 
-    func received(_ frame: PeerFrame, from peer: NodeID) { state.withLock { $0.node }?.receive(frame, from: peer) }
+    package func received(_ frame: PeerFrame, from peer: NodeID) { state.withLock { $0.node }?.receive(frame, from: peer) }
 }
