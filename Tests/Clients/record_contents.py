@@ -17,7 +17,7 @@ from harness.cluster import Cluster
 from harness.contents import contents, differences
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from harness.released import RELEASES, Release, restore_archive
+from harness.released import RELEASES, Release, drop_restore_ids, restore_archive
 
 
 def beyond_listing(release: Release, data_set: str, address: str) -> dict[str, Any]:
@@ -38,6 +38,7 @@ def record_archive(release: Release, directory: pathlib.Path, *, with_data: bool
             return beyond_listing(release, "archived", node.address)
         restore_archive(node, store.endpoint)
         found = contents(node.address)
+        drop_restore_ids(found["topics"])
         return {section: found[section] for section in ("topics", "read_uncommitted")}
 
 

@@ -108,6 +108,12 @@ def restore_archive(node: Node, endpoint: str) -> str:
     return node.martlet("archive", "restore", "--archive", ARCHIVE, "--archive-endpoint", endpoint, **store.VARIABLES)
 
 
+def drop_restore_ids(topics: dict[str, Any]) -> None:
+    """The id of a restore is random. It ends the setting `archive.origin` of each restored topic."""
+    for topic in topics.values():
+        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":restore=")[0]
+
+
 V0_1 = Release("0.1.0", FOLDER, feature_level=1, config={})
 V0_2 = Release(
     "0.2.0",
@@ -120,4 +126,5 @@ V0_2 = Release(
     },
 )
 V0_3 = Release("0.3.0", FOLDER / "0425457a", feature_level=10, config=V0_2.config)
-RELEASES = [V0_1, V0_2, V0_3]
+V0_4 = Release("0.4.0", FOLDER / "dc0825d0", feature_level=14, config=V0_2.config)
+RELEASES = [V0_1, V0_2, V0_3, V0_4]

@@ -5,6 +5,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from typing import Any
@@ -23,7 +24,9 @@ from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.members import Group
 from harness.node import Node, binary
-from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_3, Release, restore_archive
+from harness.ports import free_port
+from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_3, V0_4, Release, restore_archive
+from harness.roots import run
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
@@ -109,7 +112,7 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     def transactions() -> list[tuple[str, int, str]]:
         return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
 
-    producer_id = 1002 if release is V0_2 else 1798448101144
+    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591}[release.name]
     assert transactions() == [("ledger-1", producer_id, "CompleteCommit")]
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
@@ -143,8 +146,7 @@ def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..
     stored, found = release.stored("archived"), contents(node.address)
     assert found["topics"]["ledger"]["partitions"] == stored["topics"]["ledger"]["partitions"]
     del found["topic_ids"]  # a restore creates the topics again
-    for topic in found["topics"].values():  # the id of a restore is random
-        topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":restore=")[0]
+    released.drop_restore_ids(found["topics"])
     if release is V0_2:  # it left no gap in the leader epochs, and had no options
         for topic in found["topics"].values():
             topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":1000:whole")[0] + ":0"
@@ -152,10 +154,20 @@ def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..
     assert_contents({"groups": stored["groups"], **recorded(release, "restored")}, found)
 
 
-def test_the_stored_offset_history_is_there_and_undoes_its_reset(new_node: Callable[..., Node]) -> None:
-    node = new_node(V0_3.config, start=False)
-    V0_3.start_node(node)
-    expected = json.loads((V0_3.folder / "history.json").read_text())
+def test_the_stored_schemas_queue_and_mirror_are_there(new_node: Callable[..., Node]) -> None:
+    registry = f"127.0.0.1:{free_port()}"
+    node = new_node({"schema-registry.listen": registry}, start=False)
+    V0_4.unpack_data("features", node.directory)
+    shutil.move(node.directory / "features", node.directory / "data")
+    node.start()
+    run(sys.executable, released.FOLDER / "features.py", binary(), node.address, f"http://{registry}", V0_4.folder / "features.json")
+
+
+@pytest.mark.parametrize("release", RELEASES[2:], ids=lambda release: release.name)
+def test_the_stored_offset_history_is_there_and_undoes_its_reset(new_node: Callable[..., Node], release: Release) -> None:
+    node = new_node(release.config, start=False)
+    release.start_node(node)
+    expected = json.loads((release.folder / "history.json").read_text())
     found = json.loads(node.martlet("groups", "history", "ledger-audit", "--no-samples", "--output", "json"))
     assert [found[key] for key in ("current", "entries")] == [expected[key] for key in ("current", "entries")]
     node.martlet("groups", "undo-reset", "ledger-audit", "--execute")
