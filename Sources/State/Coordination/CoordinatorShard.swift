@@ -108,7 +108,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if refusal(of: 0, onFullDisk: true) == nil { decide(operation) }
     }
 
-    @inlinable
+    @inlinable @inline(never)
     func refusal(of bytes: Int, onFullDisk: Bool) -> CoordinatorError? {
         guard !isStopping else { return .stopping }
         guard leadership != nil else { return .notCoordinator(leader: replica.leader?.node) }
@@ -120,7 +120,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         }
     }
 
-    @inlinable
+    /// Not inlined, because every operation of every handler would get a copy.
+    @inlinable @inline(never)
     func decide(_ operation: (Logic, inout ShardDecision) -> Void) {
         let clock = environment.clock
         let before = deadline
@@ -132,7 +133,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if let next = deadline, before.map({ next < $0 }) ?? true { replica.wakeCore() }
     }
 
-    @inlinable
+    @inlinable @inline(never)
     func carryOut(_ decision: ShardDecision) {
         for effect in decision.immediateEffects { performer.perform(effect, of: self) }
         if !decision.records.isEmpty {

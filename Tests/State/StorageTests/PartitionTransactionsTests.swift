@@ -50,8 +50,10 @@ import Testing
             let expected = all.filter {
                 $0.end.map { !$0.commits && $0.offset >= range.lowerBound } ?? false && $0.first < range.upperBound
             }
-            let reported = image.transactions.aborted(in: range).map { [$0.producerID, $0.firstOffset] }.sorted { $0[1] < $1[1] }
-            #expect(reported == expected.map { [$0.producer, $0.first] }.sorted { $0[1] < $1[1] }, "seed \(seed), \(range)")
+            let aborted = image.transactions.aborted(in: range).sorted { $0.firstOffset < $1.firstOffset }
+            let reported: [[Int64]] = aborted.map { [$0.producerID, $0.firstOffset] }
+            let wanted: [[Int64]] = expected.sorted { $0.first < $1.first }.map { [$0.producer, $0.first] }
+            #expect(reported == wanted, "seed \(seed), \(range)")
         }
         #expect(
             PartitionImage(decoding: image.encoded(at: FeatureLevel(1))) == image,

@@ -122,6 +122,7 @@ package final class CoordinatorClient: CorePart {
             })
     }
 
+    @_semantics("optimize.sil.specialize.generic.never")
     private func retry<Logic, Value: Sendable>(
         _ call: CoordinatorCall<Logic, Value>, _ number: Int, for request: Request?, until deadline: Instant?,
         _ done: @escaping (Result<Value, CoordinatorError>) -> Void

@@ -161,6 +161,7 @@ public actor KafkaClient {
     }
 
     /// Runs `attempt` until it succeeds, fails fatally, or `retryTimeout` expires. Discards the cached metadata before each retry.
+    @_semantics("optimize.sil.specialize.generic.never")
     public func retrying<Value: Sendable>(
         _ attempt: () async throws(KafkaClientError) -> Value
     ) async throws(KafkaClientError) -> Value {

@@ -45,6 +45,7 @@ public final class KafkaConnection: Sendable {
     /// - Parameters:
     ///   - newest: the highest version to use; nil for no limit.
     ///   - timeout: how long to wait for the response; nil for `requestTimeout`.
+    @_semantics("optimize.sil.specialize.generic.never")
     public func send<Request: RequestMessage>(
         _ request: Request, newest: Int16? = nil, timeout: Duration? = nil
     ) async throws(KafkaClientError) -> Request.Response {

@@ -76,6 +76,7 @@ public final class RequestPipe: ChannelInboundHandler {
     ///   - version: a version that the node supports.
     ///   - timeout: how long to wait for the response; nil for `requestTimeout`.
     ///   - answer: called once, on the event loop. It is called immediately if the request cannot be sent.
+    @_semantics("optimize.sil.specialize.generic.never")
     public func send<Request: RequestMessage>(
         _ request: Request, version: Int16, timeout: Duration? = nil,
         _ answer: @escaping (Result<Request.Response, KafkaClientError>) -> Void

@@ -81,7 +81,8 @@ final class JSONCompatibility {
     }
 
     private func matchingChildren(_ one: JSONSchema.Node, _ other: JSONSchema.Node) throws -> [[Int]]? {
-        try budget.charge(one.assertions.values?.keys.reduce(0) { $0 + 1 + $1.utf8.count / 32 } ?? 0)
+        let cost: Int? = one.assertions.values?.keys.reduce(0) { (sum: Int, value: String) -> Int in sum + 1 + value.utf8.count / 32 }
+        try budget.charge(cost ?? 0)
         try budget.charge(one.assertions.weight)
         guard one.assertions == other.assertions, one.properties.count == other.properties.count else { return nil }
         let (first, second) = (one.links, other.links)

@@ -13,8 +13,8 @@ struct UnarchivedTimes {
         guard end > max(archivedEnd, samples.last?.end ?? 0) else { return }
         if samples.count == Self.samplesMax {
             // Join the two samples that are closest in time. Keeping the earlier time makes no record look younger than it is.
-            let first =
-                (0..<samples.count - 1).min { samples[$0 + 1].time - samples[$0].time < samples[$1 + 1].time - samples[$1].time } ?? 0
+            let gaps = zip(samples, samples.dropFirst()).map { earlier, later in later.time - earlier.time }
+            let first = gaps.indices.min { gaps[$0] < gaps[$1] } ?? 0
             let next = samples.remove(at: first + 1)
             samples[first].end = next.end
         }

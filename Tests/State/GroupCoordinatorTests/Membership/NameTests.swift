@@ -77,7 +77,8 @@ private let (composed, decomposed) = ("caf\u{E9}", "cafe\u{301}")
         one.protocols = [(decomposed, [1]), (composed, [2])]
         other.protocols = [(composed, [3])]
         coordinator.stable([one, other])
-        #expect(
-            coordinator.describe("g").members.map { Array($0.memberMetadata.readableBytesView) }.sorted { $0[0] < $1[0] } == [[2], [3]])
+        let metadata: [[UInt8]] = coordinator.describe("g").members.map { Array($0.memberMetadata.readableBytesView) }
+        let sorted = metadata.sorted { $0.lexicographicallyPrecedes($1) }
+        #expect(sorted == [[2], [3]])
     }
 }

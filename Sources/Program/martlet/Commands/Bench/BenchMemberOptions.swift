@@ -15,7 +15,8 @@ struct BenchMemberOptions: ParsableArguments {
     var software: String?
 
     var softwareNameAndVersion: (name: String, version: String)? {
-        software.map { $0.split(separator: "/") }.map { (name: String($0[0]), version: String($0[1])) }
+        guard let parts: [Substring] = software?.split(separator: "/") else { return nil }
+        return (name: String(parts[0]), version: String(parts[1]))
     }
 
     func validate() throws {
