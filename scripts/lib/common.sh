@@ -55,6 +55,20 @@ STATIC_LIBRARIES=(libc6-dev libstdc++6 libexpat1-dev liblz4-dev libpcre2-dev lib
 # shellcheck disable=SC2034
 IMAGE_PACKAGES=(busybox-static ca-certificates netcat-openbsd)
 
+# The system packages of the client tests in scripts/test, and those that the other client tests add.
+# shellcheck disable=SC2034
+QUICK_CLIENT_PACKAGES=(python3 python3-venv openssl iproute2 openjdk-17-jdk-headless)
+# shellcheck disable=SC2034
+CLIENT_PACKAGES=(kcat btrfs-progs gcc libc6-dev pkg-config libzstd-dev golang-go golang-github-shopify-sarama-dev
+    golang-github-segmentio-kafka-go-dev golang-github-xdg-go-scram-dev libjetty9-java postgresql chromium jq)
+
+# with_fast_allocator COMMAND...: the compiler needs an eighth less time with mimalloc and large pages than with glibc's allocator.
+with_fast_allocator() {
+    local library
+    library=$(clang -print-file-name=libmimalloc.so)
+    if [ -f "$library" ]; then LD_PRELOAD=$library MIMALLOC_LARGE_OS_PAGES=1 "$@"; else "$@"; fi
+}
+
 # SwiftPM's options for the optimised build. Debug information slows the compiler, and the static program is stripped anyway.
 OPTIMISED=(-c release)
 [ "${MARTLET_DEBUG_INFO:-}" = 1 ] || OPTIMISED+=(-debug-info-format none)
