@@ -32,10 +32,12 @@ def pytest_sessionstart(session):
         return
     try:
         print(f"node under test: {binary()}")
-        for name in ("sarama-client", "kafkago-client"):
-            program(name)
         for library in jvm.RELEASES:
             jvm.command(library)
+        if session.config.getoption("part") == "quick":
+            return
+        for name in ("sarama-client", "kafkago-client"):
+            program(name)
         if shutil.which("kcat") is None:
             raise RuntimeError("kcat is missing: run scripts/setup-clients")
         print(subprocess.run(["kcat", "-V"], capture_output=True, text=True, check=True).stdout.splitlines()[-1])

@@ -21,12 +21,18 @@ fast_temporary_directory() {
     fi
 }
 
-# Each kind of test gets as many workers as two cores can bear without disturbing it (Tests/Clients/harness/kinds.py).
+# The tests of Tests/Clients/quick.txt.
+quick_client_step() {
+    TMPDIR=$(fast_temporary_directory) step "client tests of each feature" pytest quick --part=quick --numprocesses=3 --dist=loadfile --no-loadscope-reorder
+}
+
+# client_steps [PYTEST ARGUMENT...]: each kind of test gets as many workers as two cores can bear without disturbing it (Tests/Clients/harness/kinds.py).
+# The kinds that leave the most processor time come first, because scripts/test has work for it in the background.
 client_steps() {
-    local by_file=(--dist=loadfile --no-loadscope-reorder) fast
+    local by_file=(--dist=loadfile --no-loadscope-reorder "$@") fast
     fast=$(fast_temporary_directory)
-    TMPDIR=$fast step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
-    TMPDIR=$fast step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
     step "client tests that measure" pytest measures --kind=measures --numprocesses=2 "${by_file[@]}"
+    TMPDIR=$fast step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
+    TMPDIR=$fast step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
     [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/behaviour"
 }

@@ -5,11 +5,15 @@
 # Logs, JUnit reports and times of the last run.
 RESULTS=$ROOT/.build/test-results
 
-start_run() {
+# A second run would delete the results of the first.
+lock_results() {
     mkdir -p "$(dirname "$RESULTS")"
-    # A second run would delete the results of the first.
     exec 8>"$RESULTS.lock"
     flock --nonblock 8 || die "another test run is using $RESULTS: wait for it, or use another worktree"
+}
+
+start_run() {
+    lock_results
     rm -rf "$RESULTS"
     mkdir -p "$RESULTS"
     : >"$RESULTS/steps"
@@ -36,7 +40,7 @@ step() {
     record "$name" $((SECONDS - began)) "$passed" "$failed" "$skipped"
 }
 
-# Prints the slowest tests, the time of each step, the failures and, last, the count. Fails unless tests ran and all passed.
+# finish_run [NOTE]: prints the slowest tests, the time of each step, the failures, the note and, last, the count. Fails unless tests ran and all passed.
 finish_run() {
     local reports failures
     mapfile -t reports < <(find "$RESULTS" -name '*.xml' ! -name '*.untimed.xml' -size +0)
@@ -47,6 +51,7 @@ finish_run() {
     printf '%7d s  in all\n' "$SECONDS"
     failures=$(junit failures "$RESULTS") || failures="  they cannot be listed"
     [ -z "$failures" ] || printf '\nThe failures:\n%s\n' "$failures"
+    [ -z "${1:-}" ] || printf '\n%s\n' "$1"
     awk -F'\t' '
         { passed += $2; failed += $3; skipped += $4 }
         END {

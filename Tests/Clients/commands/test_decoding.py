@@ -26,8 +26,9 @@ from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 from playwright.sync_api import expect
 
+from harness.browser import address, chromium, log_in, photograph, press
 from harness.certificates import Certificates
-from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press
+from harness.console import TOKEN, Api
 from harness.node import Node, binary
 from harness.records import fresh
 from harness.registry import Registry

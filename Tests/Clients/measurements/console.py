@@ -13,7 +13,8 @@ import time
 from playwright.sync_api import Browser, Page
 
 from harness.admin import ask
-from harness.console import Api, address, chromium, until
+from harness.browser import address, chromium
+from harness.console import Api, until
 from harness.figures import report
 from harness.node import Node
 

@@ -10,7 +10,7 @@ from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
 from harness import batches
-from harness.console import address, chromium, photograph
+from harness.browser import address, chromium, photograph
 from harness.migration import PARTITIONS, Migration
 from harness.mirror import Link, martlet_site
 from harness.node import NODES, binary

@@ -10,8 +10,9 @@ from axe_playwright_python.sync_playwright import Axe
 from confluent_kafka import Consumer, Producer, TopicPartition
 from playwright.sync_api import Browser, Locator, Page, Response, expect
 
+from harness.browser import address, chromium, log_in, photograph, press
 from harness.cluster import Cluster
-from harness.console import TOKEN, Api, address, chromium, log_in, photograph, press
+from harness.console import TOKEN, Api
 from harness.flow import Flow
 from harness.node import NODES, Node
 from harness.records import fresh

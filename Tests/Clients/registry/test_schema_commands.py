@@ -17,7 +17,8 @@ from confluent_kafka.serialization import MessageField, SerializationContext
 from google.rpc.status_pb2 import Status
 from playwright.sync_api import expect
 
-from harness.console import TOKEN, address, chromium, log_in, photograph
+from harness.browser import address, chromium, log_in, photograph
+from harness.console import TOKEN
 from harness.node import Node
 from harness.schemas import REGISTRY, call, record, register, url
 from harness.waiting import DEADLINE

@@ -1,6 +1,7 @@
 """The test machinery can fail: it forgives no stall of a node, no unlisted skip, no unlisted flake and no step that breaks off."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -94,6 +95,25 @@ def test_every_test_is_of_exactly_one_kind(tmp_path: Path) -> None:
     for kind, runs, left in (("sleeps", "test_waits", "test_is_timed"), ("measures", "test_is_timed", "test_waits")):
         status, output = run_pytest(tmp_path, source, f"--kind={kind}")
         assert status == 0 and runs in output and left not in output
+
+
+def test_every_test_is_in_exactly_one_part(tmp_path: Path) -> None:
+    source = """pytestmark = pytest.mark.sleeps
+def test_listed(): pass
+def test_listed_not(): pass
+@pytest.mark.parametrize("client", ["java", "java-2.6"])
+def test_case(client): pass"""
+
+    def passed(part: str) -> list[str]:
+        status, output = run_pytest(tmp_path, source, "-p", "harness.parts", f"--part={part}")
+        assert status == 0, output
+        return re.findall(r"::(\S+) PASSED", output)
+
+    (tmp_path / "quick.txt").write_text("# A comment\ntest_sample.py::test_listed\ntest_sample.py::test_case[java]\n")
+    assert passed("quick") == ["test_listed", "test_case[java]"]
+    assert passed("rest") == ["test_listed_not", "test_case[java-2.6]"]
+    (tmp_path / "quick.txt").write_text("test_sample.py::test_renamed\n")
+    assert run_pytest(tmp_path, source, "-p", "harness.parts", "--part=quick")[0] == 4
 
 
 LEAVES_A_CONSUMER = """
