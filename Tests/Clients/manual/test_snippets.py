@@ -10,12 +10,14 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from confluent_kafka import Producer
 
 from harness import jvm
 from harness.certificates import Certificates
 from harness.node import ROOT, Node
 from harness.records import fresh
 from harness.roots import run
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.computes
 
@@ -92,6 +94,25 @@ def test_the_example_consumes_the_record_that_it_produced(node: Node, tmp_path: 
         try:
             assert select.select([process.stdout], [], [], 300)[0], f"no record within 300 s\n{log.read_text()}"
             assert process.stdout.readline() == "order-1: two coffees\n", log.read_text()
+        finally:
+            process.kill()
+
+
+def test_the_python_example_prints_tombstones_and_binary_records(node: Node, tmp_path: Path) -> None:
+    """The other start pages write such records to the same topic."""
+    topic = fresh("orders")
+    node.martlet("topics", "create", topic, "--partitions", "1")
+    producer = Producer({"bootstrap.servers": node.address})
+    producer.produce(topic, key=b"k1", value=None)
+    producer.produce(topic, key=None, value=b"\xff")
+    assert producer.flush(DEADLINE) == 0
+    source = example("python", secure=False)
+    for old, new in {"localhost:9092": node.address, "orders": topic, "billing": fresh("billing")}.items():
+        source = replaced(source, f'"{old}"', f'"{new}"')
+    environment = os.environ | {"PYTHONIOENCODING": "utf-8"}
+    with subprocess.Popen(prepare_python(source, tmp_path), cwd=tmp_path, env=environment, stdout=subprocess.PIPE, encoding="utf-8") as process:
+        try:
+            assert [process.stdout.readline() for _ in range(3)] == ["k1: null\n", "null: \ufffd\n", "order-1: two coffees\n"]
         finally:
             process.kill()
 
