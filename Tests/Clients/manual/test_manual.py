@@ -59,6 +59,13 @@ def test_the_queue_page_rejects_a_record_and_redrives_it(tmp_path: pathlib.Path)
     assert printed_lines("queues.md", [start, *blocks_of("docs/start/queues.md")], tmp_path).count("second message") == 2
 
 
+def test_the_start_pages_work_in_order_on_one_node(tmp_path: pathlib.Path) -> None:
+    start, *schemas = blocks_of("docs/start/schemas.md")
+    readme = blocks_of("README.md")[-1]
+    blocks = [start, readme, *blocks_of("docs/start/tools.md"), *blocks_of("docs/start/queues.md"), *schemas]
+    assert {"first order", "second message", "orders-value: version 2, id 2"} <= set(printed_lines("the start pages", blocks, tmp_path))
+
+
 def test_a_failing_command_stops_the_page(tmp_path: pathlib.Path) -> None:
     transcript = run_blocks([Block(3, "echo before\nmartlet health | cat\n"), Block(9, "echo after\n")], tmp_path)
     assert transcript.status == 1

@@ -1,0 +1,82 @@
+"""The counts, versions and repeated figures of the manual agree with their sources."""
+
+import os
+import re
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from behaviour import DIFFERENCES, FAMILIES, listed
+from harness.node import ROOT
+
+pytestmark = pytest.mark.computes
+
+
+def page(name: str) -> str:
+    return (ROOT / name).read_text(encoding="utf-8")
+
+
+def stated_scenarios() -> tuple[int, int]:
+    """How many scenarios match Kafka, and how many there are, according to the manual."""
+    [(matching, total)] = re.findall(r"In ([\d,]+) of ([\d,]+) scenarios", page("docs/kafka/differences.md"))
+    return int(matching.replace(",", "")), int(total.replace(",", ""))
+
+
+def comparison() -> list[list[str]]:
+    """The cells of the table that compares Martlet with Kafka, without its header."""
+    section = page("docs/operate/performance.md").partition("## Compared with Apache Kafka")[2].partition("\n## ")[0]
+    return [[cell.strip() for cell in line.strip("|").split("|")] for line in section.splitlines() if line.startswith("| ")][1:]
+
+
+def test_the_number_of_differences_is_that_of_the_list() -> None:
+    matching, total = stated_scenarios()
+    assert total - matching == sum(len(listed(DIFFERENCES, family)) for family in FAMILIES)
+
+
+def test_the_number_of_scenarios_is_that_of_the_recordings() -> None:
+    shared = Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared"))
+    if not (shared / "kafka-behaviour").is_dir():
+        pytest.skip(f"no recordings at {shared}")
+    assert stated_scenarios()[1] == sum((shared / f"kafka-behaviour/{family}.jsonl").read_bytes().count(b"\n") for family in FAMILIES)
+
+
+@pytest.mark.parametrize(
+    ("requirements", "packages"),
+    [
+        ("requirements.txt", ["confluent-kafka", "kafka-python", "aiokafka", "testcontainers"]),
+        ("streams/requirements.txt", ["faust-streaming", "quixstreams"]),
+    ],
+)
+def test_the_tested_python_packages_have_their_pinned_versions(requirements: str, packages: list[str]) -> None:
+    pinned = dict(re.findall(r"^([\w-]+)(?:\[.*\])?==(\S+)", page(f"Tests/Clients/{requirements}"), re.MULTILINE))
+    for package in packages:
+        assert f"| {package} | {pinned[package]} |" in page("docs/reference/tested-clients.md")
+
+
+def test_the_tested_java_clients_are_those_that_the_tests_install() -> None:
+    versions = re.findall(r"^# Client ([\d.]+)\.$", page("Tests/Clients/java/requirements.txt"), re.MULTILINE)
+    assert f"Java client | {', '.join(versions)} |" in page("docs/reference/tested-clients.md")
+
+
+def test_the_chart_has_the_rates_of_the_table() -> None:
+    texts = [element.text or "" for element in ElementTree.parse(ROOT / "docs/operate/comparison.svg").iterfind(".//{*}text")]
+    drawn = [text for text in texts if re.fullmatch(r"[\d,–]+", text)]
+    assert drawn and drawn == [cell.split()[0] for row in comparison() for cell in row[1:]][: len(drawn)]
+
+
+def test_the_cpu_example_uses_the_measured_costs() -> None:
+    measured = {cost for row in comparison() for cost in re.findall(r"\((.*)\)", row[1])}
+    rows = re.findall(r"^\| ([\d,]+) .*\| ([\d.]+) µs \| ([\d.]+) \|$", page("docs/operate/sizing.md"), re.MULTILINE)
+    assert rows
+    for rate, cost, cores in rows:
+        assert cost in measured
+        assert float(cores) == pytest.approx(int(rate.replace(",", "")) * float(cost) / 1e6, abs=0.01)
+
+
+def test_the_headline_figures_are_on_the_performance_page() -> None:
+    section = page("README.md").partition("## Headline figures")[2].partition("\n## ")[0]
+    figures = re.findall(r"\| (\d[^|]*?)(?: records/s)? \|$", section, re.MULTILINE)
+    assert figures
+    for figure in figures:
+        assert f" {figure}" in page("docs/operate/performance.md")
