@@ -137,7 +137,7 @@ final class PartitionStream {
     private func note(_ message: ByteBuffer, from connection: BrokerConnection) {
         if case .ended = state { return }
         do {
-            let answer = try MQPublishResponse(answer: message)
+            let answer = try MQPublishResponse(acknowledgement: message) ?? MQPublishResponse(answer: message)
             guard answer.error.isEmpty, answer.errorCode == 0, !answer.shouldClose else {
                 throw CallFailure(answer.error.isEmpty ? "it requested that the stream be closed" : CallFailure.plain(answer.error))
             }
