@@ -2,8 +2,6 @@ package import ArgumentParser
 
 /// The options and the help of `martlet simulate`, and of `martlet-simulator`, the program that it runs.
 package struct SimulateOptions: ParsableArguments {
-    package static let programName = "martlet-simulator"
-
     package static let abstract = "Simulate clusters, each from a seed, and check their correctness."
 
     package static let discussion = """

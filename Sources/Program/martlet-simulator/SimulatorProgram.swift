@@ -8,7 +8,7 @@ import Simulator
 @main
 struct SimulatorProgram: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: SimulateOptions.programName, abstract: SimulateOptions.abstract, discussion: SimulateOptions.discussion)
+        commandName: "martlet simulate", abstract: SimulateOptions.abstract, discussion: SimulateOptions.discussion)
 
     @OptionGroup var options: SimulateOptions
 

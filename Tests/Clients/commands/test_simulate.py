@@ -1,12 +1,16 @@
 """`martlet simulate` as scripts use it: one story a seed in every process, and what its end says."""
 
+import contextlib
+import os
 import pathlib
 import shutil
+import signal
 import subprocess
 
 import pytest
 
 from harness.node import binary
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes
 
@@ -67,3 +71,17 @@ def test_a_missing_simulator_is_named_and_is_no_finding(tmp_path: pathlib.Path) 
 
     (tmp_path / "martlet-simulator").symlink_to(pathlib.Path(binary()).resolve().with_name("martlet-simulator"))
     assert subprocess.run(command, capture_output=True, timeout=280).returncode == 0
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_ends_a_simulation(number: signal.Signals) -> None:
+    # The test may run in the background of a shell, where SIGINT is ignored.
+    command = ["env", "--default-signal", binary(), "simulate", "--minutes", "10"]
+    process = subprocess.Popen(command, stdout=subprocess.DEVNULL, start_new_session=True)
+    try:
+        until("the simulator runs", lambda: os.readlink(f"/proc/{process.pid}/exe").endswith("martlet-simulator"))
+        process.send_signal(number)
+        assert process.wait(DEADLINE) == -number
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
