@@ -8,7 +8,7 @@ BUILT_SOURCES=$ROOT/.build/bin/sources
 source_fingerprint() (
     cd "$ROOT" || exit
     {
-        find Package.swift Sources packaging/swift-packages.txt -type f ! -name README.md -print0 | LC_ALL=C sort -z | xargs -0 cksum
+        find Package.swift Sources packaging/swift-packages.txt -type f ! -name README.md ! -name '.*' -print0 | LC_ALL=C sort -z | xargs -0 cksum
         echo "${MARTLET_STRICT:-} ${OPTIMISED[*]}"
     } | sha256sum
 )

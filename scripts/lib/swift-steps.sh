@@ -6,7 +6,7 @@
 WAITING_TESTS="/($(grep -rlw await --include='*.swift' Tests | sed 's#.*/##' | sort -u | paste -sd'|')):"
 
 # The tests that take too long without optimisation.
-SLOW_TESTS="($(grep -v '^#' Tests/slow-tests.txt | grep . | paste -sd'|'))[/(]"
+SLOW_TESTS="($(grep -v '^#' Tests/slow-tests.txt | grep . | paste -sd'|'))[/(]" || die "Tests/slow-tests.txt lists no test"
 
 # swift_tests BUILD REPORT ARGUMENT...: runs the test program itself, because `swift test` would lock the build folder against the other steps.
 swift_tests() {

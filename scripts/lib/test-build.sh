@@ -41,6 +41,7 @@ prepare_quick_tests() {
 
 prepare_all_tests() {
     scripts/setup
-    need_packages "${STATIC_CHECK_PACKAGES[@]}" "${QUICK_CLIENT_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}" valgrind binutils libicu-dev libyaml-0-2
+    need_packages "${STATIC_CHECK_PACKAGES[@]}" "${QUICK_CLIENT_PACKAGES[@]}" "${CLIENT_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}" \
+        valgrind binutils libicu-dev libyaml-0-2
     build_beside_downloads '' all
 }

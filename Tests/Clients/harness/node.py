@@ -31,10 +31,10 @@ def binary() -> str:
         return named
     built = ROOT / ".build/bin/martlet"
     if not os.access(built, os.X_OK):
-        raise RuntimeError("no martlet program: run scripts/build martlet, or name one in MARTLET_BIN")
+        raise RuntimeError("no martlet program: run scripts/build programs, or name one in MARTLET_BIN")
     compiled = ROOT / ".build/release/martlet"
     if compiled.exists() and compiled.stat().st_mtime > built.with_suffix(".inputs").stat().st_mtime:
-        raise RuntimeError(f"{built} is older than the last compilation: run scripts/build martlet")
+        raise RuntimeError(f"{built} is older than the last compilation: run scripts/build programs")
     return str(built)
 
 
