@@ -114,7 +114,7 @@ import Testing
             #expect(failure { try useDeepSchemas() } == nil)
             done.signal()
         }
-        #if DEBUG
+        #if DEBUG || MARTLET_UNOPTIMISED
             // Unoptimised code has much larger frames.
             thread.stackSize = 4 << 20
         #else
