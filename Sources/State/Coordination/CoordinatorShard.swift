@@ -120,7 +120,6 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         }
     }
 
-    /// Not inlined, because every operation of every handler would get a copy.
     @inlinable @inline(never)
     func decide(_ operation: (Logic, inout ShardDecision) -> Void) {
         let clock = environment.clock

@@ -44,7 +44,8 @@ def test_the_number_of_scenarios_is_that_of_the_recordings() -> None:
 @pytest.mark.parametrize(
     ("requirements", "packages"),
     [
-        ("requirements.txt", ["confluent-kafka", "kafka-python", "aiokafka", "testcontainers"]),
+        ("requirements.txt", ["confluent-kafka", "kafka-python", "aiokafka"]),
+        ("requirements-all.txt", ["testcontainers"]),
         ("streams/requirements.txt", ["faust-streaming", "quixstreams"]),
     ],
 )

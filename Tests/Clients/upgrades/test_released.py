@@ -25,7 +25,7 @@ from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.members import Group
 from harness.node import Node, binary
 from harness.ports import free_port
-from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_3, V0_4, Release, restore_archive
+from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_4, Release, restore_archive
 from harness.roots import run
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad

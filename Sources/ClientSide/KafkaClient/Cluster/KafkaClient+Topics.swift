@@ -185,7 +185,6 @@ extension KafkaClient {
     }
 
     /// Like ``retrying(_:)``, but does not retry `UNKNOWN_TOPIC_OR_PARTITION`. For calls where a person supplied the topic name.
-    @_semantics("optimize.sil.specialize.generic.never")
     func retryingAdmin<Value: Sendable>(
         _ attempt: () async throws(KafkaClientError) -> Value
     ) async throws(KafkaClientError) -> Value {
