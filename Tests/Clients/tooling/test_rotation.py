@@ -1,4 +1,4 @@
-"""CI leaves out a slow folder only if it has neither changed nor its turn."""
+"""CI runs the parts whose turn has come, and then as many as its time allows, the changed ones first."""
 
 import os
 import subprocess
@@ -7,16 +7,17 @@ from pathlib import Path
 
 import pytest
 
+from harness.kinds import KINDS
 from harness.node import ROOT
 from harness.roots import run
 
 pytestmark = pytest.mark.computes
 
-HOUR, DAY = 3600, 86_400
+MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 20_000 * DAY
 """Midnight before a day of turn 0."""
 
-ROTATION = "# folder, turn, what it tests\narchive 0 Sources/Archive\nmirror 1 Sources/Mirror\n"
+ROTATION = "# part, turn, seconds, what it tests\narchive 0 300 Sources/Archive\nmirror 1 300 Sources/Mirror\n"
 
 
 def commit(checkout: Path, time: int, *files: str) -> None:
@@ -28,26 +29,26 @@ def commit(checkout: Path, time: int, *files: str) -> None:
     subprocess.run(command, env={**os.environ, "GIT_COMMITTER_DATE": f"@{time} +0000"}, check=True)
 
 
-def left_out(checkout: Path, status: int = 0) -> str:
-    return run(sys.executable, ROOT / "scripts/lib/rotation.py", checkout, status=status).strip()
+def left_out(checkout: Path, minutes: int = 36, status: int = 0) -> str:
+    return run(sys.executable, ROOT / "scripts/lib/rotation.py", str(minutes * MINUTE), checkout, status=status).strip()
 
 
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
     run("git", "init", "--quiet", tmp_path / "checkout")
-    files = ["Sources/Archive/a", "Sources/Mirror/a", "Tests/Clients/archive/a", "Tests/Clients/mirror/a", "Tests/Clients/rotation.txt"]
+    files = ["Sources/Archive/a", "Sources/Mirror/a", "archive/a", "mirror/a", "Tests/rotation.txt"]
     commit(tmp_path / "checkout", START - DAY, *files)
     return tmp_path / "checkout"
 
 
-def test_the_folders_take_turns_from_day_to_day(checkout: Path) -> None:
+def test_the_parts_take_turns_from_day_to_day(checkout: Path) -> None:
     for day, expected in enumerate(["mirror", "archive", "mirror"]):
         commit(checkout, START + day * DAY, "README.md")
         assert left_out(checkout) == expected
 
 
-@pytest.mark.parametrize("file", ["Sources/Mirror/a", "Tests/Clients/mirror/new"])
-def test_a_folder_runs_after_a_recent_change_to_it_or_its_modules(checkout: Path, file: str) -> None:
+@pytest.mark.parametrize("file", ["Sources/Mirror/a", "mirror/new"])
+def test_a_part_runs_after_a_recent_change_to_it_or_its_modules(checkout: Path, file: str) -> None:
     commit(checkout, START, file)
     commit(checkout, START + 3 * HOUR, "README.md")
     assert left_out(checkout) == ""
@@ -55,7 +56,25 @@ def test_a_folder_runs_after_a_recent_change_to_it_or_its_modules(checkout: Path
     assert left_out(checkout) == "mirror"
 
 
-def test_a_clone_without_history_runs_everything(checkout: Path, tmp_path: Path) -> None:
+def test_time_that_is_left_goes_to_unchanged_parts(checkout: Path) -> None:
+    commit(checkout, START, "README.md")
+    assert left_out(checkout, minutes=20) == ""
+
+
+def test_a_late_run_keeps_only_the_parts_whose_turn_has_come(checkout: Path) -> None:
+    commit(checkout, START, "Sources/Mirror/a")
+    assert left_out(checkout, minutes=60) == "mirror"
+
+
+def test_each_turn_has_client_tests_of_every_kind() -> None:
+    """A step without tests fails."""
+    rows = [line.split() for line in (ROOT / "Tests/rotation.txt").read_text().splitlines() if not line.startswith("#")]
+    for turn in {row[1] for row in rows}:
+        code = "".join(file.read_text() for row in rows if row[1] == turn for file in (ROOT / row[0]).glob("test_*.py"))
+        assert [kind for kind in KINDS if f"pytest.mark.{kind}" not in code] == [], turn
+
+
+def test_in_a_clone_without_history_everything_has_changed(checkout: Path, tmp_path: Path) -> None:
     commit(checkout, START, "README.md")
     run("git", "clone", "--quiet", "--depth=1", checkout.as_uri(), tmp_path / "shallow")
     assert left_out(tmp_path / "shallow") == ""
