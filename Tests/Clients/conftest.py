@@ -15,6 +15,7 @@ from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.disk import OWN_BOOKS_MB, SIZE_MB
 from harness.faulty_store import FaultyStore
+from harness.isolation import ISOLATED
 from harness.links import Links
 from harness.node import NODES, Node, NodeDied, binary
 from harness.pace import Pace
@@ -34,7 +35,7 @@ def pytest_sessionstart(session):
         print(f"node under test: {binary()}")
         for library in jvm.RELEASES:
             jvm.command(library)
-        if session.config.getoption("part") == "quick":
+        if session.config.getoption("part") == "quick" or ISOLATED in os.environ:
             return
         for name in ("sarama-client", "kafkago-client"):
             program(name)
