@@ -3,8 +3,8 @@ import NIOCore
 import Raft
 import Synchronization
 
-/// The node's single write-ahead log. It holds the entries and hard states of all Raft groups, and writes all waiting batches with one
-/// gathered write and one sync.
+/// The node's single write-ahead log. It holds the entries and hard states of all Raft groups, and writes all waiting batches as one
+/// flush, with one sync.
 ///
 /// Any thread may submit batches, and one worker thread writes them. A completed batch is durable, and every batch is atomic across a
 /// crash. A replica that needs entries which the journal has released gets them from the state machine's own files.

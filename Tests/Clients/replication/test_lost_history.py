@@ -1,6 +1,7 @@
 """Nodes that come back with less than they acknowledged: damaged journals and checkpoints, disk snapshots, and disks from before a recovery."""
 
 import pathlib
+import resource
 import shutil
 import time
 from collections.abc import Callable
@@ -158,6 +159,30 @@ def test_a_node_that_lost_a_record_waits_for_the_node_that_has_it(new_cluster: N
     until_healthy(cluster)
     complete.kill()
     expect(cluster, values + write(cluster, "late"))
+
+
+def test_a_node_that_was_killed_during_a_write_needs_no_third_node(new_cluster: NewCluster) -> None:
+    cluster, values = filled(new_cluster)
+    until_healthy(cluster)
+    leader = cluster.leader("t", 0)
+    follower, absent = (node for node in cluster.nodes if node is not leader)
+    until("the follower has the records", lambda: values[-1] in journal(follower).read_bytes())
+    # The kernel cuts the follower's next large write at this size, and then kills the process.
+    resource.prlimit(follower.pid, resource.RLIMIT_CORE, (0, 0))
+    size = journal(follower).read_bytes().rindex(values[-1]) + 500_000
+    resource.prlimit(follower.pid, resource.RLIMIT_FSIZE, (size, size))
+    values.append(b"begin" + b"x" * 900_000 + b"finish")
+    Confluent(cluster.address).produce("t", 0, [Record(values[-1])], idempotent=True)
+    until("the follower is killed", lambda: not follower.alive)
+    written = journal(follower).read_bytes()
+    assert b"beginx" in written and b"xfinish" not in written
+    for node in (absent, leader, follower):
+        node.kill()
+
+    leader.launch()
+    follower.start()
+    values += write(follower, "late")
+    assert [record.value for record in Confluent(follower.address).consume("t", 0, 0, len(values))] == values
 
 
 def test_a_rolled_back_node_repairs_itself_beside_a_running_leader(new_cluster: NewCluster) -> None:

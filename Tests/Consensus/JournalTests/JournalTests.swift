@@ -120,7 +120,7 @@ import Testing
         }
         opened.lane.drain()
         #expect(disk.statistics.syncs - before.syncs == 1)
-        #expect(disk.statistics.writes - before.writes == 1)
+        #expect(disk.statistics.writes - before.writes == 2, "the flush and its seal")
         #expect(opened.client.completed() == Array(1...100))
     }
 

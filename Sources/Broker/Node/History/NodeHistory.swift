@@ -77,7 +77,7 @@ package final class NodeHistory: Sendable {
             ledger.update { $0.begin(start) }
         }
         if case .torn = end.condition {
-            environment.log(.warning, "the journal's last write is incomplete and is discarded: a crash has probably interrupted it")
+            environment.log(.warning, "the journal's last write is incomplete and is discarded: a power loss has probably interrupted it")
             ledger.update { if $0.isWitnessed, hasPeers { $0.loss = max($0.loss, .suspected) } }
         }
         if isRecovering { beginRecovery { _ in } }

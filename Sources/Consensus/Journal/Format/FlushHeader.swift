@@ -1,4 +1,4 @@
-/// The header of a flush. A flush is one gathered write, which one sync makes durable before the next flush begins.
+/// The header of a flush. A flush is one gathered write and its ``FlushSeal``. One sync makes it durable before the next flush begins.
 ///
 /// A header therefore proves that all flushes with lower numbers were durable. Layout (little-endian, 64 bytes, at a multiple of 64):
 ///

@@ -3,8 +3,9 @@ public import Environment
 /// How the journal ends, as found at startup before any file is changed.
 public struct JournalEnd: Sendable {
     public enum Condition: Sendable {
+        /// Nothing is missing, except perhaps a flush that was never sealed, and so never acknowledged.
         case intact
-        /// The last flush is incomplete, and nothing proves that it was synced. Usually a crash has interrupted it.
+        /// The last flush is sealed but unreadable, and nothing proves that it was synced. Usually a power loss has interrupted it.
         case torn
         /// Synced flushes are damaged or missing. The journal continues from the intact flushes before them.
         case lost(JournalError)

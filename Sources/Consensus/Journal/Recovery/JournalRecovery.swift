@@ -19,7 +19,7 @@ struct JournalRecovery {
     /// Former segment files, for reuse.
     private(set) var spares: [UInt64] = []
     private(set) var tornBytes: Int64 = 0
-    /// Whether the log ends with traces of a flush that cannot be read.
+    /// Whether the log ends with traces of a sealed flush that cannot be read.
     private(set) var isTorn = false
     /// The first proof that synced data is damaged or missing.
     private(set) var loss: JournalError?

@@ -46,10 +46,11 @@ struct SegmentScan {
         } catch { return nil }
     }
 
-    /// Whether the header of this flush is at `position`, even if one of its fields is damaged.
+    /// Whether the sealed header of this flush is at `position`, even if one of its fields is damaged.
     func hasTrace(ofFlush sequence: UInt64, at position: Int64) throws(JournalError) -> Bool {
         do {
             guard let bytes = try window.bytes(at: position, count: FlushHeader.bytes) else { return false }
+            if FlushSeal.isMissing(from: bytes) { return false }
             let follows = bytes.integer(at: 40) == segment && bytes.integer(at: 48) == position
             return [bytes.integer(at: 0) == FlushHeader.magic, bytes.integer(at: 24) == sequence, follows].count { $0 } >= 2
         } catch { throw JournalError(error) }

@@ -121,7 +121,7 @@ struct JournalWriter: Sendable {
 
     // MARK: One flush
 
-    /// Writes the batches, and any records that move out of the oldest segment, with one gathered write.
+    /// Writes the batches, and any records that move out of the oldest segment, as one flush.
     /// - Returns: the argument for `sync`, or nil if there was nothing to write.
     mutating func write(_ batches: [JournalBatch], erasing step: ErasureRound.Step? = nil) throws(JournalError) -> Written? {
         var flush = FlushWriter()
@@ -205,7 +205,7 @@ struct JournalWriter: Sendable {
                 pieces.append(UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(zeros)[..<part]))
                 left -= part
             }
-            try file.write(at: end, pieces)
+            try FlushSeal.write(pieces, at: end, to: file)
         }
     }
 
