@@ -18,6 +18,9 @@ package struct DiskFaults: Sendable, Equatable {
     package var lacksInodes = false
     /// Opening a file or listing a directory fails with `.tooManyFiles`. Files that are open keep working.
     package var lacksDescriptors = false
+    /// How many more changes (writes, syncs, name changes) succeed before the process is killed during one. Of a write, any prefix stays.
+    /// Every later call fails, and ``SimulatedDisk/kill()`` returns the disk for the next process.
+    package var changesUntilKill: Int?
 
     package init() {}
 

@@ -15,6 +15,7 @@ extension DiskImage {
             }
         }
         var next = DiskImage(faults: faults, random: random.fork())
+        next.faults.changesUntilKill = nil
         next.nextNode = nextNode
         next.nextMove = nextMove
         next.badSectors = badSectors
@@ -43,6 +44,8 @@ extension DiskImage {
         next.dead = false
         next.refused = []
         next.changesLeft = nil
+        next.faults.changesUntilKill = nil
+        next.killedAt = nil
         next.syncsLeft = nil
         next.statistics = DiskStatistics()
         next.random = random.fork()

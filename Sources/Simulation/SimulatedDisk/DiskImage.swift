@@ -24,6 +24,8 @@ struct DiskImage: Sendable {
     var badSectors = BadSectors()
     /// Set after a power loss or a kill. All calls on this incarnation then fail.
     var dead = false
+    /// The path of the change during which ``DiskFaults/changesUntilKill`` ran out.
+    var killedAt: String?
 
     init(faults: DiskFaults, random: SeededRandom) {
         self.faults = faults
@@ -44,8 +46,13 @@ struct DiskImage: Sendable {
         if dead { throw failure(operation, path) }
     }
 
-    /// Counts a change, and returns whether the power fails during it (see ``SimulatedDisk/stop(afterChanges:)``).
-    mutating func powerGoes() -> Bool {
+    /// Counts a change, and returns whether the process is killed or the power fails during it.
+    private mutating func isLastChange(to path: String) -> Bool {
+        if let left = faults.changesUntilKill {
+            faults.changesUntilKill = left - 1
+            if left <= 0 { (dead, killedAt) = (true, path) }
+            return dead
+        }
         guard let left = changesLeft else { return false }
         changesLeft = left - 1
         if left <= 0 { dead = true }
@@ -92,13 +99,13 @@ struct DiskImage: Sendable {
                 continue
             }
             statistics.nameChanges += 1
-            let power = powerGoes()
+            let isLast = isLastChange(to: path)
             let node = nextNode
             nextNode += 1
             directories[node] = DirectoryContents()
             change(parent, .link(name: name, node: node))
             parent = node
-            if power { throw failure("mkdir", path) }
+            if isLast { throw failure("mkdir", path) }
         }
     }
 
@@ -124,14 +131,14 @@ struct DiskImage: Sendable {
         }
         guard case .create = mode else { throw DiskError(.notFound, operation: "open", path: path) }
         statistics.nameChanges += 1
-        let power = powerGoes()
+        let isLast = isLastChange(to: path)
         let node = nextNode
         nextNode += 1
         var contents = FileContents()
-        contents.handles = power ? 0 : 1
+        contents.handles = isLast ? 0 : 1
         files[node] = contents
         change(directory, .link(name: name, node: node))
-        if power { throw failure("open", path) }
+        if isLast { throw failure("open", path) }
         return node
     }
 
@@ -148,10 +155,10 @@ struct DiskImage: Sendable {
             throw DiskError(.io(Self.notEmpty), operation: "remove", path: path)
         }
         statistics.nameChanges += 1
-        let power = powerGoes()
+        let isLast = isLastChange(to: path)
         change(directory, .unlink(name: name))
         unlinked(node)
-        if power { throw failure("remove", path) }
+        if isLast { throw failure("remove", path) }
     }
 
     mutating func rename(_ from: String, to: String) throws(DiskError) {
@@ -165,7 +172,7 @@ struct DiskImage: Sendable {
             throw DiskError(.io(Self.notEmpty), operation: "rename", path: to)
         }
         statistics.nameChanges += 1
-        let power = powerGoes()
+        let isLast = isLastChange(to: to)
         if oldDirectory == newDirectory {
             change(oldDirectory, .rename(from: oldName, to: newName, node: node))
         } else {
@@ -175,7 +182,7 @@ struct DiskImage: Sendable {
             change(newDirectory, .moveIn(name: newName, node: node, from: oldDirectory, move: move))
         }
         if let replaced { unlinked(replaced) }
-        if power { throw failure("rename", from) }
+        if isLast { throw failure("rename", from) }
     }
 
     mutating func syncDirectory(_ path: String) throws(DiskError) {
@@ -183,7 +190,7 @@ struct DiskImage: Sendable {
         let directory = try directory("fsync", path)
         statistics.directorySyncs += 1
         let count = directories[directory]?.pending.count ?? 0
-        if powerGoes() {
+        if isLastChange(to: path) {
             settle(directory, count: Int.random(in: 0...count, using: &random))
             throw failure("fsync", path)
         }
@@ -268,15 +275,15 @@ struct DiskImage: Sendable {
         if full { bytes.removeLast(bytes.count - Int(max(0, min(Int64(bytes.count), room.partialValue - Int64(start))))) }
         let isCopied = faults.copiesOnWrite && contents.linked && Int64(bytes.count) > free
         if isCopied { bytes.removeLast(bytes.count - Int(free)) }
-        let power = powerGoes()
-        let fails = !power && faults.writeFailureChance > 0 && random.chance(faults.writeFailureChance)
-        if fails { bytes.removeLast(Int.random(in: 0...bytes.count, using: &random)) }
+        let isLast = isLastChange(to: path)
+        let fails = !isLast && faults.writeFailureChance > 0 && random.chance(faults.writeFailureChance)
+        if fails || killedAt != nil { bytes.removeLast(Int.random(in: 0...bytes.count, using: &random)) }
 
         statistics.writes += 1
         statistics.bytesWritten += Int64(bytes.count)
         if !bytes.isEmpty { files[node]?.write(at: start, bytes) }
         grew(node, from: size)
-        if power || fails { throw failure("write", path) }
+        if isLast || fails { throw failure("write", path) }
         if full || isCopied { throw noSpace("write", path) }
     }
 
@@ -296,17 +303,17 @@ struct DiskImage: Sendable {
             throw noSpace("truncate", path)
         }
         statistics.nameChanges += 1
-        let power = powerGoes()
+        let isLast = isLastChange(to: path)
         files[node]?.truncate(to: target)
         grew(node, from: old)
-        if power { throw failure("truncate", path) }
+        if isLast { throw failure("truncate", path) }
     }
 
     mutating func sync(_ node: Int, _ path: String) throws(DiskError) {
         try requireAlive("fdatasync", path)
         guard files[node] != nil else { throw failure("fdatasync", path) }
         statistics.syncs += 1
-        if powerGoes() {
+        if isLastChange(to: path) {
             throw failure("fdatasync", path)
         }
         if syncFails() {

@@ -101,8 +101,11 @@ package final class SimulatedDisk: Disk {
     package func snapshot() -> SimulatedDisk { SimulatedDisk(image.withLock { $0 }).crash() }
 
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
-    /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk.
-    package func stop(afterChanges count: Int) { image.withLock { $0.changesLeft = count } }
+    /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk. It replaces a scheduled kill.
+    package func stop(afterChanges count: Int) { image.withLock { ($0.changesLeft, $0.faults.changesUntilKill) = (count, nil) } }
+
+    /// The path that the process was changing when ``DiskFaults/changesUntilKill`` ran out; nil if that has not happened.
+    package var killedAt: String? { image.withLock { $0.killedAt } }
 
     /// Lets `count` syncs (of files or directories) succeed and the next one fail.
     package func failSync(after count: Int) { image.withLock { $0.syncsLeft = count } }

@@ -127,6 +127,22 @@ import Testing
         #expect(throws: DiskError.self) { try disk.list("") }
     }
 
+    @Test func aKillDuringAWriteLeavesAnyPrefixOfItAndAllEarlierWrites() throws {
+        var found: Set<[UInt8]?> = []
+        for seed in 0..<40 as Range<UInt64> {
+            let disk = SimulatedDisk(seed: seed)
+            let file = try disk.open("file", .create)
+            disk.faults.changesUntilKill = 1
+            try write(file, at: 0, [1])
+            #expect(throws: DiskError.self) { try write(file, at: 1, [2, 3]) }
+            #expect(disk.killedAt == "file")
+            let next = disk.kill()
+            found.insert(try contents(next, "file"))
+            try next.remove("file")
+        }
+        #expect(found == [[1], [1, 2], [1, 2, 3]])
+    }
+
     @Test func theSameSeedGivesTheSameDisk() throws {
         func run() throws -> [UInt8]? {
             let disk = SimulatedDisk(seed: 99, faults: DiskFaults.none)

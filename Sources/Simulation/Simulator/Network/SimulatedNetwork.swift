@@ -83,7 +83,7 @@ struct SimulatedLinks: PeerLinks {
     func send(_ frame: PeerFrame, to node: NodeID) {
         let (from, to) = (environment.key.node, Int(node.rawValue) - 1)
         // A crashed process sends nothing, and a node has no connection to itself.
-        guard environment.crashReason == nil, from != to else { return }
+        guard environment.crashReason == nil, environment.simulatedDisk.killedAt == nil, from != to else { return }
         network.send(frame, from: from, to: to)
     }
 }

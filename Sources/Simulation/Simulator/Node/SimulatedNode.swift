@@ -24,6 +24,10 @@ final class SimulatedNode {
     var staysDown = false
     /// Whether synced data was ever taken from the journal, or the disk was rolled back.
     var hasLostHistory = false
+    /// Whether a checkpoint was ever damaged or removed.
+    var hasLostCheckpoint = false
+    /// Set by a power loss or a change of disks, until a process that has recovered from it is killed.
+    private(set) var mayHaveTornWrite = false
     private var random: SeededRandom
     /// One entry per incarnation, to check that none leaks after it has stopped.
     private(set) var lives: [EndedIncarnation] = []
@@ -59,6 +63,12 @@ final class SimulatedNode {
             if !wasReady { wasReady = node.isReady }
             return wasReady
         }
+
+        /// Whether the disk holds no sign of an earlier loss. The first flush overwrites a torn one.
+        var hasRecovered: Bool {
+            let ledger = node.history.ledger
+            return !node.history.isRecovering && ledger.saved.loss == .intact && node.durableFlush > ledger.current.starts.last?.flush ?? 0
+        }
     }
 
     /// When its last shortage of descriptors or inodes ends.
@@ -89,6 +99,7 @@ final class SimulatedNode {
     func mount(_ disk: SimulatedDisk, directory: UInt64) {
         invariant(alive == nil, "a disk is replaced while the node is down")
         self.disk = disk
+        mayHaveTornWrite = true
         configuration.newDirectoryID = directory
     }
 
@@ -134,11 +145,21 @@ final class SimulatedNode {
         }
         alive = Alive(environment, node, cores, observers)
         lives.append(EndedIncarnation(environment: environment))
-        for core in cores.indices { environment.cores.wake(core: core) }
+        wakeCores()
+    }
+
+    func wakeCores() {
+        guard let alive else { return }
+        for core in alive.cores.indices { alive.environment.cores.wake(core: core) }
     }
 
     /// Stops the process. If `power` is true, the machine loses power too, so unsynced writes may be lost.
     func end(power: Bool) {
+        if power {
+            mayHaveTornWrite = true
+        } else if alive?.hasRecovered == true {
+            mayHaveTornWrite = false
+        }
         alive?.node.close()
         alive = nil
         hasPower = !power

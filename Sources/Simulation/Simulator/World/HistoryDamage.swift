@@ -20,7 +20,7 @@ enum HistoryDamage: CaseIterable {
         } catch {
             throw SimulationFailure(.crash, "node \(node.index): its files cannot be damaged: \(error)")
         }
-        if isJournal { node.hasLostHistory = true }
+        if isJournal { node.hasLostHistory = true } else { node.hasLostCheckpoint = true }
         world.saw(isJournal ? .journalDamaged : .checkpointDamaged)
     }
 

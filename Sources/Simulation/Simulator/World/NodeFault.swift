@@ -27,4 +27,6 @@ enum NodeFault: CaseIterable, Sendable {
     case lostDisk
     /// Starts a checkpoint. That is not a fault, but a moment at which a fault can do harm.
     case checkpoint
+    /// SIGKILL in the middle of one of the next writes. See ``ProcessKills``.
+    case killWhileWriting
 }

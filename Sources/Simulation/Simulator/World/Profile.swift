@@ -41,7 +41,7 @@ struct Profile: Sendable {
 
     var traffic = Traffic()
 
-    var misfortunes = NodeFault.allCases
+    var misfortunes = NodeFault.allCases.filter { $0 != .killWhileWriting }
     /// The longest pause between two faults; nil disables them.
     var faultPause: Duration?
     /// How long a node stays down, at most.

@@ -14,6 +14,7 @@ extension SimulatedWorld {
         trace.note("\(queue.now) misfortune: \(kind) of node \(index)")
         switch kind {
         case .kill: end(index, power: false)
+        case .killWhileWriting: ProcessKills.strike(node, in: self)
         case .powerLoss: end(index, power: true)
         case .powerLossWhileWriting:
             guard node.alive != nil else { return }
@@ -36,7 +37,7 @@ extension SimulatedWorld {
         case .clockJump:
             clockJumpedAt = queue.now
             node.clock.jump(by: Int64.random(in: 1...2_000_000_000, using: &faultRandom))
-            wakeAll(node)
+            node.wakeCores()
         case .wallJump: node.clock.setWall(by: Int64.random(in: -3_600_000_000_000...3_600_000_000_000, using: &faultRandom))
         case .fullDisk:
             // Leave about the reserve. Effects range from rejecting records to having no space even for a vote.
@@ -89,11 +90,6 @@ extension SimulatedWorld {
             after: Int64.random(in: 1...profile.cutMax.nanosecondsSaturating, using: &faultRandom), .mend(from: from, to: to))
     }
 
-    private func wakeAll(_ node: SimulatedNode) {
-        guard let alive = node.alive else { return }
-        for core in alive.cores.indices { alive.environment.cores.wake(core: core) }
-    }
-
     /// Stops all faults and starts the nodes that are down.
     func calm() {
         queue.isCalm = true
@@ -104,7 +100,7 @@ extension SimulatedWorld {
             release(node)
             if node.disk.isDead, node.alive != nil { end(node.index, power: true) }
             if node.alive == nil { start(node.index) }
-            wakeAll(node)
+            node.wakeCores()
         }
     }
 }

@@ -294,6 +294,7 @@ final class SimulatedWorld {
         guard node.key == key, let alive = node.alive else { return }
         if isPaused(key, event) { return }
         body(node, alive)
+        if node.disk.killedAt != nil { return end(key.node, power: false) }
         guard let reason = alive.environment.crashReason else { return }
         if node.disk.hasRefused(below: "journal") { saw(.journalStoppedByFullDisk) }
         if !alive.environment.isCrashExplained { fail(SimulationFailure(.crash, "node \(key.node) ends itself: \(reason)")) }
@@ -326,7 +327,7 @@ final class SimulatedWorld {
                 return fail(SimulationFailure(.crash, "node \(index) does not start: \(error)"))
             }
             trace.note("\(queue.now) node \(index): does not start: \(error)")
-            node.end(power: true)
+            node.end(power: node.disk.killedAt == nil)
             queue.post(after: 100_000_000, .start(node: index))
         }
     }
