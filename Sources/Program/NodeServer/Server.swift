@@ -58,7 +58,7 @@ package struct Server {
         signal(SIGPIPE, SIG_IGN)
         let filesMax = OpenFiles.raiseLimit()
         defer { withExtendedLifetime(reservations) {} }
-        let disk = try openDisk()
+        let disk = try await openDisk()
         // Only after the data directory is locked: a second start by mistake must not remove the running node's file.
         let readyFile = try options.readyFile.map { try ReadyFile($0) }
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
@@ -197,9 +197,9 @@ package struct Server {
         return server
     }
 
-    private func openDisk() throws -> any Disk {
+    private func openDisk() async throws -> any Disk {
         if options.isEphemeral { return try EphemeralDisk(in: options.dataDirectory) }
-        return try PosixDisk(directory: options.dataDirectory)
+        return try await DataDirectoryWait.open(options.dataDirectory, logger: logger)
     }
 
     /// Addresses that were set at run time outlast a restart, and override the node's own configuration.

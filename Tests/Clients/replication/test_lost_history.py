@@ -1,5 +1,6 @@
 """Nodes that come back with less than they acknowledged: damaged journals and checkpoints, disk snapshots, and disks from before a recovery."""
 
+import fcntl
 import pathlib
 import resource
 import shutil
@@ -183,6 +184,20 @@ def test_a_node_that_was_killed_during_a_write_needs_no_third_node(new_cluster: 
     follower.start()
     values += write(follower, "late")
     assert [record.value for record in Confluent(follower.address).consume("t", 0, 0, len(values))] == values
+
+
+@pytest.mark.parametrize("ends", [True, False])
+def test_a_node_waits_briefly_for_the_lock_of_a_killed_process(new_node: Callable[..., Node], ends: bool) -> None:
+    node = new_node()
+    node.kill()
+    with open(data(node) / "lock") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        node.launch()
+        assert node.says("for its process to end")
+        if not ends:
+            refuses_to_run(node, "is in use by another process")
+            return
+    node.wait_ready()
 
 
 def test_a_rolled_back_node_repairs_itself_beside_a_running_leader(new_cluster: NewCluster) -> None:
