@@ -105,7 +105,9 @@ import Testing
         for bit in 0..<12 * 8 {
             disk.damage(Self.first, at: Int64(bit / 8), xor: 1 << UInt8(bit % 8))
             var condition = ""
-            _ = try Journal.open(disk: disk, lane: ManualLane(), limits: JournalLimits(), random: SeededRandom(seed: 2), client: TestClient()) {
+            _ = try Journal.open(
+                disk: disk, lane: ManualLane(), limits: JournalLimits(), random: SeededRandom(seed: 2), client: TestClient()
+            ) {
                 condition = "\($0.condition)"
                 return false
             }
