@@ -64,6 +64,7 @@ struct FileContents: Sendable {
     func survivors(flipChance: Double, using random: inout SeededRandom) -> PagedBytes {
         guard !pending.isEmpty else { return durable }
         var bytes = durable
+        let pending = changesAtWriteback(using: &random)
         switch Int.random(in: 0..<6, using: &random) {
         case 0:  // Nothing was written back.
             break
@@ -84,6 +85,22 @@ struct FileContents: Sendable {
             bytes.resize(to: Int.random(in: bytes.count...visible.count, using: &random))
         }
         return bytes
+    }
+
+    /// The pending changes. A write to a part of the previous one usually reaches the page cache before any writeback, and merges with it.
+    private func changesAtWriteback(using random: inout SeededRandom) -> [Change] {
+        var changes: [Change] = []
+        for change in pending {
+            guard case .write(let offset, let part) = change, case .write(let start, var whole)? = changes.last,
+                part.count < whole.count, offset >= start, offset + part.count <= start + whole.count, random.chance(0.75)
+            else {
+                changes.append(change)
+                continue
+            }
+            whole.replaceSubrange(offset - start..<offset - start + part.count, with: part)
+            changes[changes.count - 1] = .write(offset: start, bytes: whole)
+        }
+        return changes
     }
 
     private static let sectorBytes = 512

@@ -48,12 +48,12 @@ package struct Simulation: Sendable {
             if seed % 9 == 7, mutant == nil { Shortages.adjust(&profile) }
             // Tests rely on what the first hundred seeds do.
             if seed > 100, seed % 10 == 3, mutant == nil, profile.traffic.carrying == .never { profile.registrars = 3 }
-            if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
             if let nodes { profile.resize(to: nodes) }
             if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
             if [1, 2, 4].contains(seed % 9), mutant == nil { HistoryFaults.adjust(&profile) }
             // The first seeds keep their runs, on which the coverage test depends.
             if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
+            if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }

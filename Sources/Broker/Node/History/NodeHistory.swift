@@ -77,7 +77,8 @@ package final class NodeHistory: Sendable {
             ledger.update { $0.begin(start) }
         }
         if case .torn = end.condition {
-            environment.log(.warning, "the journal's last write is incomplete and is discarded: a power loss has probably interrupted it")
+            let cause = "a power loss, or a kill of release 0.4.0 or earlier, has probably interrupted it"
+            environment.log(.warning, "the journal's last write is incomplete and is discarded: \(cause)")
             ledger.update { if $0.isWitnessed, hasPeers { $0.loss = max($0.loss, .suspected) } }
         }
         if isRecovering { beginRecovery { _ in } }
