@@ -46,7 +46,7 @@ import Testing
 
     @Test func aFlushThatIsCutAtAnyByteOfEitherWriteIsNoLoss() throws {
         var states: Set<[UInt8]?> = []
-        for (change, seeds) in [(0, 1000), (1, 100)] as [(Int, UInt64)] {
+        for (change, seeds) in [(0, 1600), (1, 150)] as [(Int, UInt64)] {
             for seed in 0..<seeds {
                 let disk = SimulatedDisk(seed: seed)
                 let process = try Process(disk, seed: 1)
@@ -100,10 +100,12 @@ import Testing
     /// Without the durable mark, only the seal shows that the flush may have been acknowledged.
     @Test func noFlippedBitMakesASealedFlushLookUnsealed() throws {
         let disk = SimulatedDisk(seed: 1)
-        try Process(disk, seed: 1).append(1)
+        let process = try Process(disk, seed: 1)
+        try process.append(1)
+        try process.append(2)
         try disk.remove("journal.durable")
         for bit in 0..<12 * 8 {
-            disk.damage(Self.first, at: Int64(bit / 8), xor: 1 << UInt8(bit % 8))
+            disk.damage(Self.first, at: Int64(Self.flushBytes + bit / 8), xor: 1 << UInt8(bit % 8))
             var condition = ""
             _ = try Journal.open(
                 disk: disk, lane: ManualLane(), limits: JournalLimits(), random: SeededRandom(seed: 2), client: TestClient()
@@ -112,7 +114,7 @@ import Testing
                 return false
             }
             #expect(condition == "torn", "bit \(bit)")
-            disk.damage(Self.first, at: Int64(bit / 8), xor: 1 << UInt8(bit % 8))
+            disk.damage(Self.first, at: Int64(Self.flushBytes + bit / 8), xor: 1 << UInt8(bit % 8))
         }
     }
 

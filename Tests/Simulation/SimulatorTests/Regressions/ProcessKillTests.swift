@@ -16,6 +16,9 @@ import Testing
             cluster.nodeIDs.allSatisfy { cluster.node($0)?.history.ledger.saved.isWitnessed ?? false }
         }
         let acknowledged = try cluster.append(.record(), on: 1).get()
+        try cluster.run(until: "the followers have applied the record") {
+            [2, 3].allSatisfy { cluster.replica(on: $0)?.highWatermark == acknowledged + 1 }
+        }
         let disks = cluster.world.nodes.map(\.disk)
         for disk in disks[1...] { disk.faults.changesUntilKill = changes }
         _ = try cluster.beginAppend(.record(bytes: 5000), on: 1)
@@ -48,7 +51,9 @@ import Testing
             disk.faults.changesUntilKill = changes
             cluster.start(3)
             try ProcessKills.check(victim)
-            try cluster.run(until: "node 3 catches up or is killed") { cluster.replica(on: 3).map { $0.highWatermark > offset } ?? true }
+            try cluster.run(until: "node 3 catches up or is killed") {
+                cluster.node(3) == nil || cluster.replica(on: 3)?.highWatermark == offset + 1
+            }
             try ProcessKills.check(victim)
             cluster.node(3)?.checkpointAll {}
             try cluster.run(for: .milliseconds(10))
