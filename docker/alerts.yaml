@@ -1,5 +1,6 @@
 # Prometheus alert rules for Martlet's health verdict. docs/reference/problems.md describes each problem and what to do about it.
 # Several nodes report the same problem, so each rule takes the maximum over the nodes of a job. Use one job for each cluster.
+# In the repository, scripts/problem-codes writes the `kind` selectors from the table of problems.
 groups:
   - name: martlet
     rules:
@@ -36,7 +37,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletStalled
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"writes_stalled|replica_stalled|transaction_stalled|out_of_files"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"out_of_files|writes_stalled|replica_stalled|transaction_stalled"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -163,7 +164,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_archived|not_compacted|recovery_point_stalled|publishing_stalled|restore_incomplete"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -214,13 +215,32 @@ groups:
       - alert: MartletOtherProblem
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
-            kind!~"no_controller|no_coordinator|no_leader|no_majority|node_down|node_unknown|nodes_apart|stale_metadata",
-            kind!~"writes_stalled|replica_stalled|transaction_stalled|out_of_files|lost_history|second_cluster",
-            kind!~"disk_full|damaged_data|slow_disk|erasure_overdue|under_replicated|too_few_voters|move_stuck",
-            kind!~"node_drained|node_leaving|limit_reached|rebalance_stuck|dead_letters_stalled|not_archived|not_compacted|certificate_ends",
-            kind!~"archive_not_owned|archive_misplaced|archive_ahead|archive_incomplete|recovery_point_stalled|publishing_stalled|restore_incomplete",
-            kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",
-            kind!~"registry_unavailable|serves_no_client|acls_not_enforced|listener_missing|listener_waiting|security_differs|anonymous_super_user"
+            kind!~"no_controller|no_coordinator|no_leader|no_majority",
+            kind!~"under_replicated",
+            kind!~"too_few_voters",
+            kind!~"node_down|node_unknown|stale_metadata",
+            kind!~"nodes_apart",
+            kind!~"node_drained",
+            kind!~"node_leaving",
+            kind!~"move_stuck",
+            kind!~"disk_full",
+            kind!~"limit_reached",
+            kind!~"certificate_ends",
+            kind!~"registry_unavailable",
+            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled",
+            kind!~"serves_no_client|acls_not_enforced",
+            kind!~"listener_missing|security_differs|anonymous_super_user",
+            kind!~"rebalance_stuck",
+            kind!~"listener_waiting",
+            kind!~"slow_disk",
+            kind!~"out_of_files|writes_stalled|replica_stalled|transaction_stalled",
+            kind!~"damaged_data",
+            kind!~"lost_history|second_cluster",
+            kind!~"archive_incomplete",
+            kind!~"erasure_overdue",
+            kind!~"archive_not_owned|archive_misplaced|archive_ahead",
+            kind!~"dead_letters_stalled",
+            kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written"
           }) > 0
         for: 5m
         labels: { severity: warning }

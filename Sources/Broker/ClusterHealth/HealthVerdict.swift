@@ -1,6 +1,6 @@
 import Environment
 
-/// The assessment of a cluster's health. `martlet cluster status`, `martlet doctor`, the console and the metrics all use it.
+/// The assessment of a cluster's health. `martlet cluster status`, `drain` and `upgrade`, the doctor, the console and the metrics use it.
 ///
 /// It is a pure function of the facts. docs/reference/problems.md describes each problem.
 package struct HealthVerdict: Sendable, Equatable {
@@ -15,6 +15,9 @@ package struct HealthVerdict: Sendable, Equatable {
     /// Whether the cluster is healthy: it would survive the loss of any one node as configured, and nothing is stuck.
     package var isWell: Bool { problems.isEmpty }
 
-    /// Whether there are only warnings, so that a script may go on to stop the next node.
+    /// Whether there are only warnings. The exit status of `martlet cluster status` follows this.
     package var hasOnlyWarnings: Bool { problems.allSatisfy { $0.severity == .warning } }
+
+    /// The problems that keep at least one node from stopping.
+    package var blockers: [HealthProblem] { problems.filter { $0.mayStop != .anyNode } }
 }

@@ -29,25 +29,25 @@ struct NodeRules {
         let id = node.id
         if case .leadsElsewhere(let address, let other) = node.contact {
             return HealthProblem(
-                .advertisedWrongly, .unavailable, node: id, "node \(id) advertises \(address), but that address leads to \(other)",
+                .advertisedWrongly, node: id, "node \(id) advertises \(address), but that address leads to \(other)",
                 remedy: "each node must advertise its own address: set `advertised` on node \(id)")
         }
         let remedy = "start node \(id); the end of its log shows why it stopped. If it is running, check the network"
         guard case .failed(let reason) = node.contact else {
             guard down.contains(id) else { return nil }
-            return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down, or cut off from the other nodes", remedy: remedy)
+            return HealthProblem(.nodeDown, node: id, "node \(id) is down, or cut off from the other nodes", remedy: remedy)
         }
-        if down.contains(id) { return HealthProblem(.nodeDown, .degraded, node: id, "node \(id) is down: \(reason)", remedy: remedy) }
+        if down.contains(id) { return HealthProblem(.nodeDown, node: id, "node \(id) is down: \(reason)", remedy: remedy) }
         // The node rejects clients on purpose, or uses another protocol, and its security problem says so.
         if node.securityProblems.contains(where: { $0.kind == .servesNoClient || $0.kind == .listenerMissing }) { return nil }
         guard facts.hasController else {
             return HealthProblem(
-                .nodeDown, .degraded, node: id, "node \(id) is running, but does not accept clients: \(reason)",
+                .nodeDown, node: id, "node \(id) is running, but does not accept clients: \(reason)",
                 remedy: "a starting node waits for the controller: start the nodes that are down. If the disks of a majority are lost, "
                     + "run `martlet cluster recover`")
         }
         return HealthProblem(
-            .advertisedWrongly, .unavailable, node: id,
+            .advertisedWrongly, node: id,
             "node \(id) is running, but connecting to its advertised address fails from here: \(reason)",
             remedy: "if the connection was closed or reset, check whether node \(id) has reached `max.connections`; after a TLS or "
                 + "SASL error, check its certificate and the login. Otherwise, unless it is still starting, set its `advertised` to "
@@ -62,12 +62,13 @@ struct NodeRules {
         if !unheard.isEmpty {
             let names = unheard.map { "node \($0.id)" }.joined(separator: " and ")
             return HealthProblem(
-                .nodesApart, .degraded, node: node.id, "node \(node.id) has no contact with \(names), though clients reach both",
+                .nodesApart, node: node.id, culprits: unheard.map(\.id),
+                "node \(node.id) has no contact with \(names), though clients reach both",
                 remedy: "check the network between them, their peer addresses and their certificates; both nodes log the cause")
         }
         guard facts.nodes.count > 1, let age = report.metadataAge, age >= Self.metadataAgeMax else { return nil }
         return HealthProblem(
-            .staleMetadata, .degraded, node: node.id,
+            .staleMetadata, node: node.id, culprits: down.isEmpty ? [node.id] : down.sorted(),
             "node \(node.id) uses ACLs and settings that may be \(age.components.seconds) s old: it has no contact with the controller",
             remedy: "start the nodes that are down, and check the network between the nodes")
     }
@@ -79,23 +80,17 @@ struct NodeRules {
         // A drained node still votes. Scripts drain a node, restart it and wait for the cluster before they activate it.
         case .drained:
             return HealthProblem(
-                .nodeDrained, .warning, node: id, "node \(id) is drained: it keeps its replicas, but hands over their leadership",
+                .nodeDrained, node: id, "node \(id) is drained: it keeps its replicas, but hands over their leadership",
                 remedy: "when its maintenance is over, run `martlet cluster activate \(id)`")
         case .leaving:
             return HealthProblem(
-                .nodeLeaving, .degraded, node: id, "node \(id) is being decommissioned: its replicas are moving to other nodes",
+                .nodeLeaving, node: id, "node \(id) is being decommissioned: its replicas are moving to other nodes",
                 remedy: "run `martlet cluster remove-node \(id)` to finish, or `martlet cluster activate \(id)` to cancel")
         }
     }
 
     private func reported(_ problem: NodeProblem, by node: NodeID) -> HealthProblem {
-        var severity = HealthProblem.Severity.degraded
-        if [.limitReached, .listenerMissing, .securityDiffers, .anonymousSuperUser].contains(problem.kind) { severity = .warning }
-        if problem.kind == .notArchived || problem.kind == .rebalanceStuck { severity = .warning }
-        // The cure is to restart further nodes, so a script that upgrades them must not wait for it.
-        if problem.kind == .listenerWaiting { severity = .warning }
-        if problem.kind == .diskFull || problem.kind == .writesStalled { severity = .unavailable }
-        return HealthProblem(problem.kind, severity, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
+        HealthProblem(problem.kind, node: node, "node \(node): \(problem.text)", remedy: problem.remedy)
     }
 
     /// Background work that fails, and certificates that expire.
@@ -104,14 +99,14 @@ struct NodeRules {
         for failure in report.compactionFailures {
             problems.append(
                 HealthProblem(
-                    .notCompacted, .warning, node: node, "node \(node) cannot compact \(failure.partition): \(failure.cause)",
+                    .notCompacted, node: node, "node \(node) cannot compact \(failure.partition): \(failure.cause)",
                     remedy: "free enough disk space for a copy of the largest segment, or fix the reported cause; "
                         + "until then the topic keeps growing"))
         }
         if let warning = report.archive?.warning(of: node) {
             problems.append(
                 HealthProblem(
-                    .notArchived, .warning, node: node, warning,
+                    .notArchived, node: node, warning,
                     remedy: "check that the node can reach the object store, and that the store accepts uploads and keeps up; "
                         + "`martlet archive status` shows the backlog"))
         }
@@ -121,9 +116,10 @@ struct NodeRules {
             let name = certificate.file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
             problems.append(
                 HealthProblem(
-                    .certificateEnds, days < 0 ? .degraded : .warning, node: node,
+                    .certificateEnds, node: node,
                     "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
-                    remedy: "replace the certificate file: the node reloads it at once"))
+                    remedy: "replace the certificate file: the node reloads it at once"
+                ).asWarning(if: days >= 0))
         }
         return problems
     }

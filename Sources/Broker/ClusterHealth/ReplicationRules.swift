@@ -10,6 +10,8 @@ struct ReplicationRules {
     private var withoutLeader = PartitionList()
     private var withoutMajority = PartitionList()
     private var underReplicated = PartitionList()
+    /// The nodes whose replicas are missing from partitions that have a leader.
+    private var lagging: Set<NodeID> = []
     private var withTwoReplicas = PartitionList()
     /// Reassignments, by the node that they wait for.
     private var waitingForNode: [NodeID: PartitionList] = [:]
@@ -30,6 +32,7 @@ struct ReplicationRules {
             case .withoutMajority: withoutMajority.add(partition.name)
             case .withoutLeader: withoutLeader.add(partition.name)
             }
+            if partition.leader != nil { lagging.formUnion(partition.missing) }
             if facts.isMartlet, partition.replicas.count == 2 { withTwoReplicas.add(partition.name) }
             for replica in partition.replicas {
                 if !registered.contains(replica) { unknownNodes.insert(replica) }
@@ -46,7 +49,7 @@ struct ReplicationRules {
     private var unregistered: [HealthProblem] {
         unknownNodes.sorted().map { node in
             HealthProblem(
-                .nodeUnknown, .degraded, node: node, "node \(node) has replicas, but the cluster does not list it",
+                .nodeUnknown, node: node, "node \(node) has replicas, but the cluster does not list it",
                 remedy: "start node \(node), or decommission it: martlet cluster remove-node \(node)")
         }
     }
@@ -65,7 +68,7 @@ struct ReplicationRules {
         if !withoutMajority.isEmpty {
             found.append((.noMajority, "no majority for \(withoutMajority): committed records can be read, but writes are unavailable"))
         }
-        return found.map { HealthProblem($0.kind, .unavailable, $0.text, remedy: remedy) }
+        return found.map { HealthProblem($0.kind, culprits: $0.kind == .noMajority ? lagging.sorted() : [], $0.text, remedy: remedy) }
     }
 
     private var replication: [HealthProblem] {
@@ -74,7 +77,7 @@ struct ReplicationRules {
         guard !groups.isEmpty else { return [] }
         return [
             HealthProblem(
-                .underReplicated, .degraded, "under-replicated: \(groups.joined(separator: " and "))",
+                .underReplicated, culprits: lagging.sorted(), "under-replicated: \(groups.joined(separator: " and "))",
                 remedy: "the replicas catch up automatically once their nodes are running and have free disk space; "
                     + "do not stop another node until then")
         ]
@@ -90,18 +93,20 @@ struct ReplicationRules {
             let canGrow = nodes >= Self.votersMin
             problems.append(
                 HealthProblem(
-                    .tooFewVoters, canGrow ? .degraded : .warning,
+                    .tooFewVoters,
                     "the metadata group and the coordinator shards have only \(counted(voters.count, "voter")) (\(named(voters))): "
                         + "losing one stops the cluster",
                     remedy: canGrow
                         ? "keep three nodes running that are not being decommissioned: the controller then makes them voters"
-                        : "add a third node with `martlet cluster add-node`"))
+                        : "add a third node with `martlet cluster add-node`"
+                ).asWarning(if: !canGrow))
         }
         if !withTwoReplicas.isEmpty {
             problems.append(
                 HealthProblem(
-                    .tooFewVoters, .warning, "only 2 replicas for \(withTwoReplicas): a write needs both, so losing either stops writes",
-                    remedy: "raise the replication factor to 3 with `martlet topics reassign`"))
+                    .tooFewVoters, "only 2 replicas for \(withTwoReplicas): a write needs both, so losing either stops writes",
+                    remedy: "raise the replication factor to 3 with `martlet topics reassign`"
+                ).asWarning())
         }
         return problems
     }
@@ -109,12 +114,12 @@ struct ReplicationRules {
     private var moves: [HealthProblem] {
         let waiting = waitingForNode.sorted { $0.key < $1.key }.map { node, partitions in
             HealthProblem(
-                .moveStuck, .degraded, node: node, "the reassignment of \(partitions) waits for node \(node), which is down",
+                .moveStuck, node: node, "the reassignment of \(partitions) waits for node \(node), which is down",
                 remedy: "start node \(node), or cancel with `martlet topics reassign --cancel`")
         }
         let blocked = withoutTarget.sorted { $0.key < $1.key }.map { node, partitions in
             HealthProblem(
-                .moveStuck, .degraded, node: node, "node \(node) cannot leave: no other node can take its replicas of \(partitions)",
+                .moveStuck, node: node, "node \(node) cannot leave: no other node can take its replicas of \(partitions)",
                 remedy: "add a node or lower the replication factor, or cancel with `martlet cluster activate \(node)`")
         }
         return waiting + blocked

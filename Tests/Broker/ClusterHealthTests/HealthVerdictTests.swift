@@ -162,10 +162,48 @@ struct HealthVerdictTests {
         #expect(summary(verdict { $0.nodes[0].report?.compactionFailures = [("t-0", "no space")] }) == ["not_compacted warning 1"])
     }
 
+    /// Those of three nodes that may stop.
+    private func stoppable(_ verdict: HealthVerdict) -> [Int32] {
+        [1, 2, 3].filter { node in !verdict.problems.contains { $0.forbidsStopping(NodeID(node)) } }
+    }
+
+    private func report(_ kind: String, on nodes: [Int] = [2]) -> HealthVerdict {
+        verdict { facts in
+            for node in nodes { facts.nodes[node - 1].report?.problems = [.init(.init(kind), "text", remedy: "remedy")] }
+        }
+    }
+
+    @Test(arguments: ["dead_letters_stalled", "rebalance_stuck", "limit_reached", "mirror_group_stuck", "mirror_source_written"])
+    func anApplicationsProblemNeverBlocksMaintenance(kind: String) {
+        let found = report(kind)
+        #expect(summary(found) == ["\(kind) warning 2"])
+        #expect(stoppable(found) == [1, 2, 3])
+    }
+
+    @Test(arguments: ["mirror_source_down", "archive_misplaced", "acls_not_enforced", "transaction_stalled"])
+    func aProblemThatCostsNoRedundancyLetsAnyNodeStop(kind: String) {
+        let found = report(kind)
+        #expect(!found.hasOnlyWarnings)
+        #expect(stoppable(found) == [1, 2, 3])
+    }
+
+    @Test(arguments: ["disk_full", "slow_disk", "writes_stalled", "lost_history", "from_the_future"])
+    func onlyTheNodeOnWhichTheClusterCannotRelyMayStop(kind: String) {
+        #expect(stoppable(report(kind)) == [2])
+        #expect(stoppable(report(kind, on: [1, 2])) == [])
+    }
+
+    @Test func missingRedundancyLetsNoNodeStopUnlessItIsAsConfigured() {
+        #expect(stoppable(verdict { $0.partitions = [partition([1, 2, 3], missing: [3])] }) == [])
+        #expect(stoppable(verdict { $0.nodes[0].report?.peers = ids([2]) }) == [])
+        #expect(stoppable(verdict { $0.metadataVoters = ids([1, 2]) }) == [])
+        #expect(stoppable(verdict { $0.partitions = [partition([1, 2])] }) == [1, 2, 3])
+    }
+
     @Test func theDocumentationHasARowForEveryKind() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(contentsOf: root.appendingPathComponent("docs/reference/problems.md"), encoding: .utf8)
-        #expect(HealthProblem.Kind.all.filter { !page.contains("\n| `\($0)` |") } == [])
+        #expect(HealthProblem.Kind.all.filter { !page.contains("\n| `\($0)` | \($0.severity) | \($0.mayStop.rawValue) |") } == [])
     }
 }

@@ -117,19 +117,48 @@ def test_a_text_above_its_word_budget_is_named(tmp_path: Path, files: dict[str, 
     assert complaint in line
 
 
-@pytest.mark.parametrize(
-    ("source", "complaint"),
-    [
-        ('package static let diskHot = Kind("disk_hot")', "disk_hot needs a comment"),
-        ('/// Warning: It is hot.\npackage static let diskHot = Kind("disk_hot")', "has no `Remedy:`"),
-        ('log("hot [disk_hot]")', "disk_hot is explained 0 times"),
-        ('// [disk_hot] It is hot. Remedy: Cool it.\nlog("hot")', "no message"),
-        ('// [disk_hot] It is hot.\n// Remedy: Cool it.\nlog("hot [disk_hot]")', "is out of date"),
-    ],
-)
-def test_a_problem_code_needs_an_explanation_a_message_and_a_row(tmp_path: Path, source: str, complaint: str) -> None:
-    write_tree(tmp_path, {"PAGE/reference/problems.md": ""})
+PROBLEM_TABLE = "Sources/Base/Environment/ProblemTable.swift"
+HOT_DISK = 'package static let diskHot = Self("disk_hot", .degraded, mayStop: .affectedNode)'
+
+
+@pytest.fixture
+def problem_tree(tmp_path: Path) -> Path:
+    """The table of problems, and what is generated from it."""
+    copied = [PROBLEM_TABLE, "docker/alerts.yaml", "docs/operate/monitoring.md"]
+    write_tree(tmp_path, {"PAGE/reference/problems.md": "", **{name: (ROOT / name).read_text() for name in copied}})
     run(ROOT / "scripts/problem-codes", tmp_path)
     run(ROOT / "scripts/problem-codes", "--check", tmp_path)
-    write_tree(tmp_path, {"Sources/NodeProblem+Kind.swift": source})
-    assert complaint in run(ROOT / "scripts/problem-codes", "--check", tmp_path, status=1)
+    return tmp_path
+
+
+@pytest.mark.parametrize(
+    ("file", "source", "complaint"),
+    [
+        ("ProblemTable", HOT_DISK, "disk_hot has no `Remedy:`"),
+        ("ProblemTable", 'package static let diskHot = Self("disk_hot")', "cannot read the declaration of diskHot"),
+        ("ProblemTable", HOT_DISK.replace("degraded", "warning"), "it must let any node stop"),
+        ("ProblemTable", f"/// It is hot. Remedy: Cool it. Alert: MartletHot.\n{HOT_DISK}", "the rule MartletHot"),
+        ("FindingCode", 'static let tooHot = Self("too-hot", .note)', "too-hot has no `Remedy:`"),
+        ("Link", 'MirrorFinding(.note, "too-hot", text)', "too-hot needs a declaration"),
+        ("Disk", 'log("hot [disk_hot]")', "disk_hot is explained 0 times"),
+        ("Disk", '// [disk_hot] It is hot. Remedy: Cool it.\nlog("hot")', "no message"),
+        ("Disk", '// [disk_hot] It is hot.\n// Remedy: Cool it.\nlog("hot [disk_hot]")', "is out of date"),
+    ],
+)
+def test_a_problem_code_needs_an_explanation_a_message_and_a_row(problem_tree: Path, file: str, source: str, complaint: str) -> None:
+    write_tree(problem_tree, {f"Sources/{file}.swift": source})
+    assert complaint in run(ROOT / "scripts/problem-codes", "--check", problem_tree, status=1)
+
+
+def test_a_new_problem_is_one_declaration(problem_tree: Path) -> None:
+    with (problem_tree / PROBLEM_TABLE).open("a") as table:
+        table.write(f"/// It is hot. Remedy: Cool it. Alert: MartletSlowDisk.\n{HOT_DISK}\n")
+    run(ROOT / "scripts/problem-codes", problem_tree)
+    expected = {
+        "Sources/Base/Environment/ProblemTable+All.swift": ["diskHot,"],
+        "docs/reference/problems.md": ["| `disk_hot` | degraded | affected | It is hot. | Cool it. |"],
+        "docs/operate/monitoring.md": ["| `MartletSlowDisk` | `slow_disk`, `disk_hot` |"],
+        "docker/alerts.yaml": ['{kind=~"slow_disk|disk_hot"}', 'kind!~"slow_disk|disk_hot"'],
+    }
+    for name, parts in expected.items():
+        assert all(part in (problem_tree / name).read_text() for part in parts), name

@@ -12,10 +12,11 @@ import pytest
 from harness.acls import ALICE, CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
+from harness.health import problems, run
 from harness.node import Node
 from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=120)
 
@@ -70,6 +71,26 @@ def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_
             each.finish()
             assert not each.troubles()
             print(f"{each.library}: {len(each.programs[0].all('done'))} transactions, none failed")
+
+
+def test_status_and_upgrade_agree_on_whether_a_node_may_stop(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(3, {"limits.groups.shards": 2})
+    first, _, third = cluster.nodes
+    upgrade = Upgrade(cluster)
+    first.martlet("topics", "create", "mail", "--partitions", "1")
+    first.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail", "--config", "share.auto.offset.reset=earliest")
+    first.martlet("topics", "delete", "dlq.mail")
+    first.martlet("produce", "mail", stdin="job\n")
+    first.martlet("consume", "mail", "--share-group", "mailers", "--acknowledge", "reject", "--max", "1")
+    until("only the application has a problem", lambda: [kind for kind, _ in problems(first)] == ["dead_letters_stalled"], pause=0.5)
+    for words in ([], ["--may-stop", "2"], ["--may-stop", "any"]):
+        until(f"status {words} succeeds", lambda words=words: run(first, "cluster", "status", *words).returncode == 0, pause=0.5)
+    assert "does not list node 7" in first.martlet("cluster", "status", "--may-stop", "7", status=1)
+    assert "restarted nodes 2;" in upgrade.run("--node", "2")
+
+    assert third.stop() == 0
+    until("the status forbids a stop", lambda: "do not stop node 2" in run(first, "cluster", "status", "--may-stop", "2").stderr, pause=0.5)
+    assert "blocked: " in upgrade.run("--node", "2", "--dry-run", status=1)
 
 
 def test_a_disruptive_or_incomplete_upgrade_is_reported(new_cluster: Callable[..., Cluster]) -> None:

@@ -132,6 +132,7 @@ struct ClusterReportTests {
         let report = ClusterReport(survey)
         #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
         #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
+        #expect(report.nodesThatMayStop.isEmpty)
         #expect(report.lines.last == "all is well as far as could be checked")
         survey.responses = [1: response(of: 1), 2: response(of: 2)]
         #expect(ClusterReport(survey).isComplete)
@@ -143,6 +144,8 @@ struct ClusterReportTests {
         survey.responses[2] = response(of: 2) { $0.problems = [problem] }
         #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
         #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
+        #expect(ClusterReport(survey).nodesThatMayStop == [2])
+        #expect(ClusterReport(survey).lines.contains("only node 2 may be stopped now"))
     }
 
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {

@@ -1,3 +1,5 @@
+import ClusterHealth
+import Environment
 import KafkaMessages
 import Testing
 
@@ -6,6 +8,8 @@ import Testing
 @testable import martlet
 
 struct UpgradeCommandTests {
+    private let now = WallTime(milliseconds: 1_800_000_000_000)
+
     private func lines(_ words: [String], hosts: [String] = ["a", "b"]) throws -> [Int32: String] {
         let nodes = hosts.enumerated().map { ClusterView.Broker(id: Int32($0 + 1), address: BrokerAddress(host: $1, port: 1), rack: nil) }
         return try RestartOptions.parse(words).lines(for: nodes)
@@ -44,37 +48,71 @@ struct UpgradeCommandTests {
         #expect(throws: KafkaClientError.self) { try resumed("up", chosen: [3]) }
     }
 
-    /// Of three nodes, of which the last one's answer is changed.
-    private func observation(_ change: (inout UpgradeObservation.Answer) -> Void) -> UpgradeObservation {
+    /// Of three nodes, of which one's answer is changed.
+    private func observation(of changed: Int32 = 3, _ change: (inout UpgradeObservation.Answer) -> Void) -> UpgradeObservation {
         let all: [Int32] = [1, 2, 3]
         var response = MetadataResponse()
         response.controllerId = 1
+        response.brokers = all.map { id in
+            .with {
+                $0.nodeId = id
+                $0.host = "h\(id)"
+            }
+        }
         response.topics = [.with { $0.partitions = [.with { ($0.leaderId, $0.replicaNodes, $0.isrNodes) = (1, all, all) }] }]
         var responses: [(node: Int32, answer: Result<UpgradeObservation.Answer, KafkaClientError>)] = []
         for node in all {
             var answer = UpgradeObservation.Answer(view: ClusterView(response), account: NodeAccount(), state: .active)
             (answer.account.node, answer.account.hears) = (node, all.filter { $0 != node })
-            if node == 3 { change(&answer) }
+            if node == changed { change(&answer) }
             responses.append((node, .success(answer)))
         }
-        return UpgradeObservation(clusterID: response.clusterId, responses)
+        return UpgradeObservation(clusterID: response.clusterId, responses, at: now)
     }
 
-    @Test(arguments: ["disk_full", "slow_disk", "damaged_data", "limit_reached"])
-    func onlyDiskProblemsHoldItUp(kind: String) {
-        let problem = NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")
-        let texts: [String] = observation { $0.account.problems = [problem] }.lacks.map(\.text)
-        let expected: [String] = kind == "limit_reached" ? [] : ["node 3: the text"]
-        #expect(texts == expected)
+    @Test(arguments: NodeProblem.Kind.all + [NodeProblem.Kind("from_the_future")])
+    func itWaitsExactlyWhenTheStatusForbidsAStop(kind: NodeProblem.Kind) throws {
+        var survey: ClusterSurvey?
+        let observed = observation { answer in
+            answer.account.problems = [NodeAccount.Problem(kind: kind.rawValue, text: "the text", remedy: "the remedy")]
+            survey = ClusterSurvey(view: answer.view, now: now, responses: [3: .account(answer.account)])
+        }
+        let report = ClusterReport(try #require(survey))
+        let blocks = kind.mayStop != .anyNode
+        #expect(observed.lacks.map(\.text) == (blocks ? ["node 3: the text [\(kind)]"] : []))
+        #expect((ClusterStatus.StopTarget.anyNode.refusal(in: report) != nil) == blocks)
+        #expect((ClusterStatus.StopTarget.node(3).refusal(in: report) != nil) == (kind.mayStop == .noNode))
+        #expect(!(blocks && report.hasOnlyWarnings))
+        #expect(UpgradeOutcome(restarted: [1], observed).lines.contains("1. node 3: the text [\(kind)]"))
+    }
+
+    @Test func aResumedUpgradeRestartsItsBrokenNodeUnlessAnotherLags() {
+        func firstStep(inSync: [Int32]) -> UpgradeCourse.Step {
+            let observed = observation { answer in
+                answer.state = .drained
+                answer.account.problems = [NodeAccount.Problem(kind: "writes_stalled", text: "the text", remedy: "the remedy")]
+                answer.account.shardsLacking = 1
+                answer.view.topics[0].partitions[0].inSync = inSync
+            }
+            let progress = UpgradeProgress(turn: .init(node: 3, activates: true))
+            var course = UpgradeCourse(nodes: [3], progress: progress, rules: .init(patience: .seconds(9), settleTime: .seconds(1)))
+            return course.next(observed, command: .succeeded, at: .zero)
+        }
+        #expect(firstStep(inSync: [1, 2]) == .restart(3))
+        #expect(firstStep(inSync: [1, 3]) == .wait("the cluster is not healthy: node 3: the text [writes_stalled]"))
     }
 
     @Test(arguments: ["acls_not_enforced", "security_differs"])
     func securityProblemsAreReportedAfterTheLastNode(kind: String) {
         var last = observation { _ in }
         #expect(UpgradeOutcome(restarted: [1, 2, 3], last).lines == ["restarted nodes 1, 2, 3; the cluster is healthy"])
-        last.securityProblems[3] = [NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")]
+        last = observation(of: 1) { answer in
+            answer.account.nodeStates = [1: "active", 2: "active", 3: "active"]
+            answer.account.securityProblems[3] = [NodeAccount.Problem(kind: kind, text: "the text", remedy: "the remedy")]
+        }
+        #expect(last.lacks.isEmpty)
         let outcome = UpgradeOutcome(restarted: [1, 2, 3], last)
-        let expected = ["restarted nodes 1, 2, 3; the security settings need attention:", "  node 3: the text", "    -> the remedy"]
+        let expected = ["restarted nodes 1, 2, 3; these problems remain:", "1. node 3: the text [\(kind)]", "   -> the remedy"]
         #expect(outcome.lines == expected)
         #expect(outcome.isSuccess == (kind == "security_differs"))
         #expect(UpgradeOutcome(restarted: [1], last).isSuccess)
@@ -84,7 +122,7 @@ struct UpgradeCommandTests {
         var answer = UpgradeObservation.Answer(view: ClusterView(MetadataResponse()), account: NodeAccount(), state: .active)
         answer.account.securityProblems[2] = [NodeAccount.Problem(kind: "serves_no_client", text: "the text", remedy: "the remedy")]
         var refusing = UpgradeObservation(nodeCount: 3)
-        refusing.securityProblems = UpgradeObservation(clusterID: nil, [(node: 1, answer: .success(answer))]).securityProblems
+        refusing.securityProblems = UpgradeObservation(clusterID: nil, [(node: 1, answer: .success(answer))], at: now).securityProblems
         refusing.silent[2] = "connection refused"
         let rules = UpgradeCourse.Rules(patience: .seconds(300), settleTime: .seconds(1))
         var course = UpgradeCourse(nodes: [2], progress: UpgradeProgress(), rules: rules)

@@ -5,7 +5,6 @@ import PeerCalls
 
 /// Words the state of a link for operators. Status, dry runs and health problems share these sentences.
 struct LinkFindings {
-    static let producerOnSource = "producer-on-source"
     /// A producer that writes rarely is mentioned for this long.
     private static let directWriteAgeMax = Duration.seconds(600)
 
@@ -17,13 +16,13 @@ struct LinkFindings {
 
     func unreachable(_ reason: String) -> MirrorFinding {
         MirrorFinding(
-            .blocker, "source-unavailable", "the source is unavailable: \(reason)",
+            .sourceUnavailable, "the source is unavailable: \(reason)",
             remedy: "Check the source, or run `martlet mirror update \(link)`. If it is lost, run `martlet mirror promote \(link) --force`")
     }
 
     func groupsUnknown(_ reason: String) -> MirrorFinding {
         MirrorFinding(
-            .blocker, "groups-unknown", "the offsets of groups are not up to date: \(reason)",
+            .groupsUnknown, "the offsets of groups are not up to date: \(reason)",
             remedy: "Check both clusters. If the source is gone for good, run `martlet mirror promote \(link) --force`")
     }
 
@@ -38,15 +37,15 @@ struct LinkFindings {
             let names = Phrase.list(partitions.map(\.name))
             if partitions[0].report.stage == .stopped {
                 let remedy = "Copy it afresh with `martlet mirror recopy \(link)`, or keep it with `martlet mirror promote \(link) --force`"
-                return MirrorFinding(.blocker, "partition-stopped", "the copy of \(names) has stopped: \(reason)", remedy: remedy)
+                return MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy)
             }
             if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
                 let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
                 let remedy = "Stop the producers here, and start that copy at these offsets"
-                return MirrorFinding(.warning, "partition-stalled", "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
+                return MirrorFinding(.partitionStalled, "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
             }
             let remedy = "Check the source, and the ACLs of the link's user there"
-            return MirrorFinding(.warning, "partition-stalled", "no progress in \(names): \(reason)", remedy: remedy)
+            return MirrorFinding(.partitionStalled, "no progress in \(names): \(reason)", remedy: remedy)
         }.sorted { ($1.code, $0.text) < ($0.code, $1.text) }
     }
 
@@ -58,13 +57,13 @@ struct LinkFindings {
         let count = Phrase.count(late.reduce(0) { $0 &+ $1.report.lateRecords }, "record")
         let text = "a producer has written \(count) to the source since the promotion, which this cluster lacks: \(places)"
         let remedy = "Move the producer, stop further writes with `martlet mirror fence \(link)`, and copy these with scripts/copy-records"
-        return late.isEmpty ? [] : [MirrorFinding(.warning, "forgotten-producer", text, remedy: remedy)]
+        return late.isEmpty ? [] : [MirrorFinding(.forgottenProducer, text, remedy: remedy)]
     }
 
     var leaderless: [MirrorFinding] {
         let names = following.flatMap { topic in progress.of(topic).enumerated().filter { $1 == nil }.map { "\(topic.name)-\($0.offset)" } }
         let text = "no leader has reported for \(Phrase.list(names))"
-        return names.isEmpty ? [] : [MirrorFinding(.blocker, "partition-unavailable", text, remedy: "Run `martlet cluster status`")]
+        return names.isEmpty ? [] : [MirrorFinding(.partitionUnavailable, text, remedy: "Run `martlet cluster status`")]
     }
 
     /// What the metadata remembers about the topics.
@@ -73,11 +72,11 @@ struct LinkFindings {
             var findings = topic.state.savedRecords.map(Self.saved)
             if !topic.state.failure.isEmpty {
                 let text = "the last cut-over of \(topic.name) was given up: \(topic.state.failure)"
-                findings.append(MirrorFinding(.warning, "promotion-failed", text, remedy: "Remove the cause, and run the command again"))
+                findings.append(MirrorFinding(.promotionFailed, text, remedy: "Remove the cause, and run the command again"))
             }
             if topic.state.sourceID != topic.record.id, !topic.state.sourceID.isZero {
                 let text = "topic \(topic.name) has another id than on the source, because an earlier copy had that id"
-                findings.append(MirrorFinding(.note, "topic-id-differs", text, remedy: "Restart franz-go clients when they move"))
+                findings.append(MirrorFinding(.topicIDDiffers, text, remedy: "Restart franz-go clients when they move"))
             }
             return findings
         }
@@ -89,11 +88,11 @@ struct LinkFindings {
         let names = following.filter { SchemaValidation($0.record.configs) != nil }.map(\.name)
         let text = "this cluster has no schemas, so schema validation rejects the writes to \(Phrase.list(names))"
         let remedy = "Run `martlet schemas import --from URL`, or turn the validation off: on the source, or here once promoted"
-        return names.isEmpty ? [] : [MirrorFinding(severity, "schemas-missing", text, remedy: remedy)]
+        return names.isEmpty ? [] : [MirrorFinding(.schemasMissing, text, remedy: remedy, as: severity)]
     }
 
     static func saved(_ place: String) -> MirrorFinding {
-        MirrorFinding(.warning, "records-saved", "records that only one cluster had are saved and discarded: \(place)")
+        MirrorFinding(.recordsSaved, "records that only one cluster had are saved and discarded: \(place)")
     }
 
     // MARK: - Groups
@@ -105,17 +104,17 @@ struct LinkFindings {
         case .onBothSides:
             let members = group.sourceMembers.isEmpty ? "" : "; on the source: \(Phrase.list(group.sourceMembers))"
             let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
-            return MirrorFinding(.warning, "group-on-both-sides", text, remedy: "Stop its consumers in one cluster")
+            return MirrorFinding(.groupOnBothSides, text, remedy: "Stop its consumers in one cluster")
         case .waiting:
             let remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
-            return MirrorFinding(.warning, "group-waiting", "group \(group.name) cannot start here yet: \(group.detail)", remedy: remedy)
+            return MirrorFinding(.groupWaiting, "group \(group.name) cannot start here yet: \(group.detail)", remedy: remedy)
         case _ where group.hasFailed:
             let text = "the offsets of group \(group.name) are not copied: \(group.detail)"
             let remedy = "Remove the cause, or run `martlet mirror update \(link) --exclude-groups`"
-            return MirrorFinding(.warning, "group-not-copied", text, remedy: remedy)
+            return MirrorFinding(.groupNotCopied, text, remedy: remedy)
         case .returning:
             let remedy = "Stop its consumers here, and start them on the source once `martlet mirror status \(link)` shows it as idle"
-            return MirrorFinding(.warning, "group-returning", "group \(group.name) has not gone back yet: \(group.detail)", remedy: remedy)
+            return MirrorFinding(.groupReturning, "group \(group.name) has not gone back yet: \(group.detail)", remedy: remedy)
         case .onSource, .idle, .moved: return nil
         }
     }
@@ -126,7 +125,7 @@ struct LinkFindings {
         let remedy = "If it still needs them, add them with `martlet mirror update \(link) --topics`"
         return groups.filter { !$0.unmirroredTopics.isEmpty && !names.isDisjoint(with: $0.topics) }.map { group -> MirrorFinding in
             let text = "group \(group.name) also reads topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
-            return MirrorFinding(.warning, "group-partly-mirrored", text, remedy: remedy)
+            return MirrorFinding(.groupPartlyMirrored, text, remedy: remedy)
         }
     }
 
@@ -137,24 +136,23 @@ struct LinkFindings {
     func obstacles(groups: LinkGroups, clients: MirrorFinding.Severity, drainMax: Duration) -> [MirrorFinding] {
         var findings = leaderless + troubles
         let partitions = progress.named(following)
-        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ remedy: String, if test: (PartitionProgress) -> Bool)
-        {
+        func add(_ code: FindingCode, _ text: String, _ remedy: String, if test: (PartitionProgress) -> Bool) {
             let names = partitions.filter { test($0.report) }.map(\.name)
-            if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text) \(Phrase.list(names))", remedy: remedy)) }
+            if !names.isEmpty { findings.append(MirrorFinding(code, "\(text) \(Phrase.list(names))", remedy: remedy)) }
         }
         let lag = Phrase.count(partitions.reduce(0) { $0 &+ $1.report.lag }, "record")
         add(
-            .blocker, "lag", "the mirror lacks \(lag), and is too far behind in",
+            .lag, "the mirror lacks \(lag), and is too far behind in",
             "Wait until `martlet mirror status \(link)` shows little lag"
         ) {
             $0.stage != .stopped && $0.lag > 0 && $0.lagMilliseconds > drainMax.milliseconds
         }
-        add(.blocker, "copy-not-started", "the copy has not started in", "Check the source, and the ACLs of the link's user there") {
+        add(.copyNotStarted, "the copy has not started in", "Check the source, and the ACLs of the link's user there") {
             $0.stage != .stopped && $0.trouble != nil && ($0.stage == .starting || $0.sourceEnd < 0)
         }
         let stop = "Stop transactional applications before the promotion, and start them on this cluster after it"
-        add(.blocker, "open-transaction", "transactions are open in", stop) { $0.openTransactions > 0 }
-        add(.warning, "transactional-producer", "transactional producers have written to", stop) { $0.transactionalProducers > 0 }
+        add(.openTransaction, "transactions are open in", stop) { $0.openTransactions > 0 }
+        add(.transactionalProducer, "transactional producers have written to", stop) { $0.transactionalProducers > 0 }
         if let failure = groups.failure {
             findings.append(groupsUnknown(failure))
             findings[findings.count - 1].severity = clients == .blocker ? .blocker : .warning
@@ -173,7 +171,7 @@ struct LinkFindings {
             let text = "group \(group.name) still runs on the source\(members), and \(effect)"
             let remedy =
                 clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
-            findings.append(MirrorFinding(clients, "group-on-source", text, remedy: remedy))
+            findings.append(MirrorFinding(.groupOnSource, text, remedy: remedy, as: clients))
         }
         return findings
     }
@@ -201,11 +199,11 @@ struct LinkFindings {
         if !running.isEmpty {
             let text = "producers still write to the source, and their later records would stay there: \(Phrase.list(running))"
             let rest = severity == .blocker ? ", or add --ignore-clients. They count as stopped after \(quiet.milliseconds) ms" : ""
-            findings.append(MirrorFinding(severity, Self.producerOnSource, text, remedy: "Point them at this cluster\(rest)"))
+            findings.append(MirrorFinding(.producerOnSource, text, remedy: "Point them at this cluster\(rest)", as: severity))
         }
         if !silent.isEmpty {
             let text = "producers have recently written to the source: \(Phrase.list(silent))"
-            findings.append(MirrorFinding(.note, "producer-was-on-source", text, remedy: "Check that they have moved or stopped"))
+            findings.append(MirrorFinding(.producerWasOnSource, text, remedy: "Check that they have moved or stopped"))
         }
         return findings
     }
@@ -220,21 +218,21 @@ struct LinkFindings {
         var text = "the estimated loss is \(Phrase.count(lacking.reduce(0) { $0 &+ $1.count }, "record"))\(places)"
         text += ", and whatever the source has accepted since the last contact"
         if let age = partitions.map(\.report.lagMilliseconds).max(), age >= 1000 { text += ", up to \(age / 1000) s before the promotion" }
-        var findings = [MirrorFinding(.warning, "estimated-loss", text)]
+        var findings = [MirrorFinding(.estimatedLoss, text)]
         if !lacking.isEmpty {
             let text = "a running consumer that started at the latest offset may be past the copied records, and then skips new ones"
             let remedy = "Stop such consumers first, or reset them to the promotion offsets in `martlet mirror status \(link) --partitions`"
-            findings.append(MirrorFinding(.warning, "consumers-past-copy", text, remedy: remedy))
+            findings.append(MirrorFinding(.consumersPastCopy, text, remedy: remedy))
         }
         let open = partitions.filter { $0.report.stage == .promoted ? !$0.report.aborted.isEmpty : $0.report.openTransactions > 0 }
         if !open.isEmpty {
             let text = "the forced promotion aborts the open transactions of \(Phrase.list(open.map(\.name)))"
-            findings.append(MirrorFinding(.warning, "aborted-transaction", text))
+            findings.append(MirrorFinding(.abortedTransaction, text))
         }
         let reports = topics.flatMap { topic in
             progress.of(topic).enumerated().compactMap { index, report in report?.transactions(of: topic.name, partition: Int32(index)) }
         }
         let remedy = "Check the application's data for the missing part"
-        return findings + TornTransaction.find(in: reports).map { MirrorFinding(.warning, "torn-transaction", "\($0)", remedy: remedy) }
+        return findings + TornTransaction.find(in: reports).map { MirrorFinding(.tornTransaction, "\($0)", remedy: remedy) }
     }
 }

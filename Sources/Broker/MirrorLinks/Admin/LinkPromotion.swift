@@ -20,7 +20,7 @@ struct LinkPromotion {
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
-            if !options.isDryRun, blockers == [LinkFindings.producerOnSource], postpone(context.limits.groupQuiet) { return }
+            if !options.isDryRun, blockers == [FindingCode.producerOnSource.text], postpone(context.limits.groupQuiet) { return }
             let names = topics.filter(\.state.phase.followsSource).map(\.name)
             let action = "promote \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: options.isDryRun) else { return }
@@ -56,7 +56,7 @@ struct LinkPromotion {
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
                             findings.append(
-                                MirrorFinding(.blocker, "link-reverting", "the link is going back to the source", remedy: remedy))
+                                MirrorFinding(.linkReverting, "the link is going back to the source", remedy: remedy))
                         }
                         done(topics, findings + session.access.findings)
                     }
@@ -72,12 +72,12 @@ struct LinkPromotion {
             let words = LinkFindings(link: name, topics: topics, progress: progress)
             // Nothing blocks a forced promotion.
             var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
-            uncopied += target.session.topics.findings.filter { $0.code == "schemas-not-copied" }
+            uncopied += target.session.topics.findings.filter { $0.code == FindingCode.schemasNotCopied.text }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
-            let uncounted = words.leaderless.map { MirrorFinding(.warning, $0.code, "\($0.text), so the loss may be larger") }
+            let uncounted = words.leaderless.map { MirrorFinding(.partitionUnavailable, "\($0.text), so the loss may be larger", as: .warning) }
             var findings = words.losses + uncounted + missing
             let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
-            findings.append(MirrorFinding(.warning, "source-not-stopped", text, remedy: "If the source is up, promote without --force"))
+            findings.append(MirrorFinding(.sourceNotStopped, text, remedy: "If the source is up, promote without --force"))
             let action = "force the promotion of \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: isDryRun) else { return }
             let offsets = UncopiedOffsets(context: context, topics: topics.filter(\.state.phase.followsSource).map(\.name))

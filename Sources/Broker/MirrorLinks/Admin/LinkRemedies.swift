@@ -53,7 +53,7 @@ struct LinkRemedies {
         guard !topics.isEmpty || target.topics.isEmpty else {
             return [
                 MirrorFinding(
-                    .blocker, "link-reversed", "the link is reversed", remedy: "Run `martlet mirror reverse` on the other cluster")
+                    .linkReversed, "the link is reversed", remedy: "Run `martlet mirror reverse` on the other cluster")
             ]
         }
         let diverged = topics.filter { topic in
@@ -61,11 +61,11 @@ struct LinkRemedies {
         }
         guard diverged.isEmpty else {
             let text = "the source may have other records at the same offsets in \(Phrase.list(diverged.map(\.name)))"
-            return [MirrorFinding(.blocker, "source-diverged", text, remedy: remedy)]
+            return [MirrorFinding(.sourceDiverged, text, remedy: remedy)]
         }
         let text = "records written since the promotion keep their offsets on the source only up to the first transaction or compaction gap"
         let order = "Stop the producers here, and start them on the source once the status shows no lag. It names any partition that stops"
-        return promoted.isEmpty ? [] : [MirrorFinding(.warning, "write-back", text, remedy: order)]
+        return promoted.isEmpty ? [] : [MirrorFinding(.writeBack, text, remedy: order)]
     }
 
     private func awaitOffsets(_ topics: [String], _ findings: [MirrorFinding], attemptsLeft: Int) {
@@ -89,7 +89,7 @@ struct LinkRemedies {
         guard !names.isEmpty else { throw MirrorReply(.invalidRequest, "only promoted topics can be fenced, and none is selected") }
         let subject = "writes to \(Phrase.count(names.count, "topic")) on the source"
         let text = "super users can still write; where a topic without ACLs is open to everyone, this ACL also ends all reads of it"
-        let findings = [MirrorFinding(.note, "fence-limits", text)]
+        let findings = [MirrorFinding(.fenceLimits, text)]
         guard admin.mayProceed("deny \(subject)", of: name, topics: names, findings, isDryRun: isDryRun) else { return }
         var request = CreateAclsRequest()
         request.creations = names.map(AccessPlan.fence).map { rule in
@@ -139,7 +139,7 @@ struct LinkRemedies {
         target.source.surveyGroups(refreshes: false) { survey in
             let unknown = Set(groups).subtracting(survey.groups.map(\.name)).sorted()
             let text = "the link has not seen \(Phrase.list(unknown))"
-            let finding = MirrorFinding(.warning, "group-unknown", text, remedy: "Check the name with `martlet mirror status \(name)`")
+            let finding = MirrorFinding(.groupUnknown, text, remedy: "Check the name with `martlet mirror status \(name)`")
             place(groups, findings: unknown.isEmpty ? [] : [finding])
         }
     }
@@ -170,12 +170,12 @@ struct LinkRemedies {
             guard !names.isEmpty else { return admin.respond(MirrorReply(.none, "no partition has stopped, and no topic was deleted")) }
             var findings = progress.named(stopped).filter { $0.report.stage == .stopped }.map { place, report in
                 report.mayBeDiscarded
-                    ? MirrorFinding(.warning, "partition-discarded", "\(place) loses the records that the source no longer has")
+                    ? MirrorFinding(.partitionDiscarded, "\(place) loses the records that the source no longer has")
                     : MirrorFinding(
-                        .blocker, "records-unsaved", "\(place) is still saving records that the source lacks", remedy: "Try again later")
+                        .recordsUnsaved, "\(place) is still saving records that the source lacks", remedy: "Try again later")
             }
             findings += stopped.flatMap { target.session.topics.findings(of: $0.name) }.filter {
-                ["topic-recreated", "topic-missing"].contains($0.code)
+                [FindingCode.topicRecreated.text, FindingCode.topicMissing.text].contains($0.code)
             }
             .map { MirrorFinding(.blocker, $0.code, $0.text, remedy: $0.remedy) }
             guard admin.mayProceed("copy \(Phrase.list(names)) afresh", of: name, topics: names, findings, isDryRun: isDryRun) else {

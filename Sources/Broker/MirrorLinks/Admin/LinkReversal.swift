@@ -33,7 +33,7 @@ struct LinkReversal {
             var findings = findings
             if case let split = topics.filter({ $0.state.phase.acceptsWrites && !$0.state.isReversed }).map(\.name), !split.isEmpty {
                 let text = "the source saves the records that only it has to files, and discards them: \(Phrase.list(split))"
-                findings.append(MirrorFinding(.warning, "source-discards", text))
+                findings.append(MirrorFinding(.sourceDiscards, text))
             }
             send(isDryRun: true) {
                 let action = "reverse \(Phrase.count(topics.count, "topic"))"
@@ -53,7 +53,7 @@ struct LinkReversal {
             }
             let reversed = reply.handovers.filter(\.phase.followsSource)
             let failures = reply.handovers.filter(\.phase.acceptsWrites).map {
-                MirrorFinding(.blocker, "promotion-failed", "\($0.name) is unchanged: \($0.failure)", remedy: "Run the command again")
+                MirrorFinding(.promotionFailed, "\($0.name) is unchanged: \($0.failure)", remedy: "Run the command again", as: .blocker)
             }
             admin.respond(
                 MirrorReply(

@@ -103,7 +103,7 @@ struct LinkSetup {
         let unused = patterns.filter { LinkFilter(orNothing: [$0]).select(topics).isEmpty }
         let remedy = "An expression must match a whole name, as 'orders.*' does, and the link's user needs Describe on the topics"
         let text = "no mirrored topic matches \(Phrase.list(unused)) yet"
-        return unused.isEmpty ? [] : [MirrorFinding(.warning, "no-topics", text, remedy: remedy)]
+        return unused.isEmpty ? [] : [MirrorFinding(.noTopics, text, remedy: remedy)]
     }
 
     /// Copies topics, ACLs and quotas once. `done` gets what is not copied.
@@ -143,7 +143,7 @@ struct LinkSetup {
                 let mirrored = (session?.source.topics ?? []).filter(\.state.phase.followsSource).map(\.name)
                 let kept = Set(mirrored).subtracting(session?.source.link.map { LinkFilter(topicsOf: $0).select(mirrored) } ?? []).sorted()
                 let text = "these topics no longer match, but stay mirrors: \(Phrase.list(kept))"
-                let note = MirrorFinding(.note, "topics-kept", text, remedy: "Promote or delete them")
+                let note = MirrorFinding(.topicsKept, text, remedy: "Promote or delete them")
                 let message = "updated the link \(link.name)"
                 let notes: [MirrorFinding] = kept.isEmpty ? [] : [note]
                 let changesTopics = changes.topics != nil || changes.excludedTopics != nil
@@ -173,28 +173,28 @@ struct LinkSetup {
         let (name, topics) = (target.link.name, target.topics)
         let mirrors = topics.filter(\.state.phase.followsSource)
         var findings = LinkFindings(link: name, topics: topics, progress: progress).lateWrites
-        func add(_ severity: MirrorFinding.Severity, _ code: String, _ text: String, _ names: [String], _ remedy: String) {
-            if !names.isEmpty { findings.append(MirrorFinding(severity, code, "\(text): \(Phrase.list(names))", remedy: remedy)) }
+        func add(_ code: FindingCode, _ text: String, _ names: [String], _ remedy: String, as severity: MirrorFinding.Severity? = nil) {
+            if !names.isEmpty { findings.append(MirrorFinding(code, "\(text): \(Phrase.list(names))", remedy: remedy, as: severity)) }
         }
         if !deletesTopics {
-            add(.blocker, "topics-mirrored", "some topics are still mirrors", mirrors.map(\.name), "Promote them, or add --delete-topics")
+            add(.topicsMirrored, "some topics are still mirrors", mirrors.map(\.name), "Promote them, or add --delete-topics")
         } else if !context.gateway.cluster.settings[BrokerConfigs.deleteTopicEnable] {
-            add(.blocker, "topics-mirrored", "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
+            add(.topicsMirrored, "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
         }
         let busy = topics.filter { topic in
             let state = topic.state
             return [.yielding, .draining].contains(state.phase)
                 || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
         }
-        add(.blocker, "topics-busy", "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
+        add(.topicsBusy, "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
         let returning = topics.filter { $0.state.phase == .writingBack }
-        add(.warning, "write-back-ends", "new records are no longer copied to the source", returning.map(\.name), "")
+        add(.writeBackEnds, "new records are no longer copied to the source", returning.map(\.name), "")
         let places = context.image.mirrors.ledger(of: name).groups.sorted { $0.key < $1.key }
         let (remaining, moved) = (places.filter { $0.value == .remaining }, mirrors.isEmpty ? [] : places.filter { $0.value != .remaining })
-        add(.warning, "group-on-source", "the offsets of some groups are no longer copied", remaining.map(\.key.text), "")
+        add(.groupOnSource, "the offsets of some groups are no longer copied", remaining.map(\.key.text), "", as: .warning)
         let revert = "To copy them to the source, first run `martlet mirror revert \(name)`"
         add(
-            .warning, "group-moved", "some groups lose the offsets that they have committed here",
+            .groupMoved, "some groups lose the offsets that they have committed here",
             deletesTopics ? moved.map(\.key.text) : [], revert)
         let subject =
             "the link \(name)" + (mirrors.isEmpty || !deletesTopics ? "" : " and \(Phrase.count(mirrors.count, "mirrored topic"))")

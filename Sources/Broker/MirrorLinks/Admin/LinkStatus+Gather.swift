@@ -16,7 +16,7 @@ extension LinkStatus {
                 if !status.sourceError.isEmpty {
                     status.findings = [words.unreachable(status.sourceError)]
                 } else if let failure = groups.failure {
-                    status.findings = [MirrorFinding(.warning, "groups-unknown", "the list of groups may be incomplete: \(failure)")]
+                    status.findings = [MirrorFinding(.groupsUnknown, "the list of groups may be incomplete: \(failure)", as: .warning)]
                 }
                 let forced = LinkFindings(link: link.name, topics: topics.filter { $0.state.phase == .forced }, progress: progress)
                 status.findings += [
@@ -26,7 +26,7 @@ extension LinkStatus {
                 status.findings += words.partlyMirrored(groups.groups)
                 status.findings += words.missingSchemas(in: source.context.image, .warning)
                 if !session.topics.backlog.isEmpty {
-                    status.findings.append(MirrorFinding(.note, "topics-pending", "still creating \(Phrase.list(session.topics.backlog))"))
+                    status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))
                 }
                 done(status)
             }

@@ -28,7 +28,7 @@ final class PhaseDriver {
         guard !stuck.isEmpty else { return [] }
         let text = "\(Phrase.list(stuck)) cannot accept writes until the reversal ends: \(yieldDelay)"
         let remedy = "Restore the other cluster. If it is lost, run `martlet mirror promote \(source.name) --force`"
-        return [MirrorFinding(.blocker, "reversal-stuck", text, remedy: remedy)]
+        return [MirrorFinding(.reversalStuck, text, remedy: remedy)]
     }
 
     func round(done: @escaping (Duration) -> Void) {

@@ -20,13 +20,13 @@ struct UncopiedOffsets {
         context.askAll(LowerOffsetsCall(topics: topics), timeout: context.limits.requestTimeout) { parts in
             let groups: [String] = parts.flatMap(\.groups).sorted()
             let text = "these groups' committed offsets were past the copied records, and are now at their end: \(Phrase.list(groups))"
-            done(groups.isEmpty ? [] : [MirrorFinding(.warning, "offsets-lowered", text)], context.coversAllGroups(parts.flatMap(\.shards)))
+            done(groups.isEmpty ? [] : [MirrorFinding(.offsetsLowered, text)], context.coversAllGroups(parts.flatMap(\.shards)))
         }
     }
 
     static var checkedLate: MirrorFinding {
         let text = "some groups were checked only after the promotion: one whose offset new records had already reached has skipped them"
-        return MirrorFinding(.warning, "offsets-checked-late", text, remedy: "If producers were running, see `martlet groups history`")
+        return MirrorFinding(.offsetsCheckedLate, text, remedy: "If producers were running, see `martlet groups history`")
     }
 
     /// Covers the groups that this node coordinates. It reads the ends after the offsets, so a consumer's progress is never past them.

@@ -108,9 +108,9 @@ final class AccessFollower {
             ($0.resourceNameFilter, $0.principalFilter, $0.hostFilter) = (nil, nil, nil)
         }
         let text = "this cluster does not enforce the copied ACLs"
-        let unenforced = MirrorFinding(.warning, "acls-not-enforced", text, remedy: "Enable the authorizer on all nodes")
+        let unenforced = MirrorFinding(.aclsNotEnforced, text, remedy: "Enable the authorizer on all nodes")
         let notes = context.node.authorization(in: context.image) == nil ? [unenforced] : []
-        copy("ACLs", request, \.errorCode, needs: "Describe", done: { done($0 + notes) }) { plan, response, image in
+        copy("ACLs", .aclsNotCopied, request, \.errorCode, needs: "Describe", done: { done($0 + notes) }) { plan, response, image in
             let acls = response.resources.flatMap { resource in
                 resource.acls.map {
                     RequestedAcl(
@@ -123,7 +123,8 @@ final class AccessFollower {
     }
 
     private func copyQuotas(done: @escaping Done) {
-        copy("quotas", DescribeClientQuotasRequest(), \.errorCode, needs: "DescribeConfigs", done: done) { plan, response, image in
+        let request = DescribeClientQuotasRequest()
+        copy("quotas", .quotasNotCopied, request, \.errorCode, needs: "DescribeConfigs", done: done) { plan, response, image in
             var (quotas, unknown) = ([QuotaEntity: [String: Double]](), [String]())
             for entry in response.entries ?? [] where !entry.entity.isEmpty {
                 var entity = QuotaEntity()
@@ -143,11 +144,12 @@ final class AccessFollower {
     }
 
     private func copy<Message: RequestMessage>(
-        _ subject: String, _ request: Message, _ code: KeyPath<Message.Response, ErrorCode>, needs operation: String, done: @escaping Done,
+        _ subject: String, _ finding: FindingCode, _ request: Message, _ code: KeyPath<Message.Response, ErrorCode>,
+        needs operation: String, done: @escaping Done,
         decide: @escaping @Sendable (AccessPlan, Message.Response, MetadataImage) -> MetadataDecision<[String]>
     ) {
         func report(_ severity: MirrorFinding.Severity, _ reason: String, remedy: String = "") {
-            done([MirrorFinding(severity, "\(subject.lowercased())-not-copied", "\(subject) are not copied: \(reason)", remedy: remedy)])
+            done([MirrorFinding(finding, "\(subject) are not copied: \(reason)", remedy: remedy, as: severity)])
         }
         source.client.sendToAny(request) { [context, plan = AccessPlan(link: source.name)] result in
             switch result {
@@ -174,16 +176,16 @@ final class AccessFollower {
             if case .success(let response) = result, response.errorCode == .clusterAuthorizationFailed {
                 let text = "the source hides its SCRAM users from the link, and may hide groups, whose offsets are then not copied"
                 let remedy = "On the source, allow the link's user Describe on the cluster and on the groups"
-                return done([MirrorFinding(.warning, "cluster-denied", text, remedy: remedy)])
+                return done([MirrorFinding(.clusterDenied, text, remedy: remedy)])
             }
             guard case .success(let response) = result, response.errorCode.isNone else {
                 let text = "the source does not list its SCRAM users to the link"
-                return done([MirrorFinding(.note, "users-unknown", text, remedy: "Check that the applications' users exist here")])
+                return done([MirrorFinding(.usersUnknown, text, remedy: "Check that the applications' users exist here")])
             }
             let users = context.image.users
             let missing = response.results.filter { $0.errorCode.isNone && users[$0.user] == nil }.map(\.user).sorted()
             let text = "Kafka does not export passwords, and these SCRAM users do not exist here: \(Phrase.list(missing, shown: 100))"
-            done(missing.isEmpty ? [] : [MirrorFinding(.warning, "users-missing", text, remedy: "Create them with `martlet users`")])
+            done(missing.isEmpty ? [] : [MirrorFinding(.usersMissing, text, remedy: "Create them with `martlet users`")])
         }
     }
 }

@@ -41,7 +41,7 @@ struct SourceTopics {
                         guard found.errorCode.isNone else {
                             let text = "the settings of topic \(topic.name) cannot be read: the source responds with \(found.errorCode)"
                             let remedy = "On the source, allow the link's user Read and DescribeConfigs on the topic"
-                            findings[topic.name] = [MirrorFinding(.blocker, "topic-denied", text, remedy: remedy)]
+                            findings[topic.name] = [MirrorFinding(.topicDenied, text, remedy: remedy)]
                             continue
                         }
                         topics[index].settings = found.configs.compactMap { config in
@@ -132,12 +132,12 @@ final class TopicFollower {
         for name in mirrored.subtracting(all.map(\.name)) {
             let text = "topic \(name) is deleted on the source, or hidden from the link's user"
             let remedy = "Delete it here too, or keep it with `martlet mirror promote \(link.name) --force --topics \(name)`"
-            skipped[name] = [MirrorFinding(.warning, "topic-missing", text, remedy: remedy)]
+            skipped[name] = [MirrorFinding(.topicMissing, text, remedy: remedy)]
         }
         for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
             let remedy = "To use this cluster's registry, run `martlet schemas import` before consumers move"
             skipped[topic.name, default: []].append(
-                MirrorFinding(.note, "schemas-not-copied", "the source's schemas are not copied", remedy: remedy))
+                MirrorFinding(.schemasNotCopied, "the source's schemas are not copied", remedy: remedy))
         }
         let current = Set((new + followed).map(\.name))
         decided = decided.filter { current.contains($0.key) }
@@ -188,7 +188,7 @@ final class TopicFollower {
                         guard error.code != .notController else { return done(nil) }
                         for name in new {
                             let text = "topic \(name) is not copied: \(error.message)"
-                            decided[name] = [MirrorFinding(.blocker, "topic-rejected", text, remedy: "Free some disk space")]
+                            decided[name] = [MirrorFinding(.topicRejected, text, remedy: "Free some disk space")]
                         }
                     }
                     let created = new.compactMap { context.image.topics[$0] }

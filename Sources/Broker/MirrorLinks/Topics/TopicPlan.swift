@@ -41,32 +41,32 @@ struct TopicPlan: Sendable {
 
     /// - Parameter topic: one that the link's expressions match, or that it mirrors already.
     func verdict(on topic: SourceTopic, in image: MetadataImage) -> Verdict {
-        func skip(_ severity: MirrorFinding.Severity, _ code: String, _ reason: String, _ remedy: String) -> Verdict {
-            .skip(MirrorFinding(severity, code, "topic \(topic.name) is not copied: \(reason)", remedy: remedy))
+        func skip(_ code: FindingCode, _ reason: String, _ remedy: String) -> Verdict {
+            .skip(MirrorFinding(code, "topic \(topic.name) is not copied: \(reason)", remedy: remedy))
         }
         guard let local = image.topics[topic.name] else {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
-                return skip(.note, "topic-deleted", "it was deleted here", "To mirror it again, run `martlet mirror recopy \(link)`")
+                return skip(.topicDeleted, "it was deleted here", "To mirror it again, run `martlet mirror recopy \(link)`")
             }
             if PendingRestore(in: image) != nil {
-                return skip(.warning, "restore-pending", "a restore is in progress", "Finish the restore")
+                return skip(.restorePending, "a restore is in progress", "Finish the restore")
             }
             guard image.mirrors.link(link)?.addsTopics == false else { return .create }
             return skip(
-                .warning, "topic-late", "the link has been promoted", "To mirror it, name it in `martlet mirror update \(link) --topics`")
+                .topicLate, "the link has been promoted", "To mirror it, name it in `martlet mirror update \(link) --topics`")
         }
         guard let state = image.mirrors[local.id], state.link == link else {
             // The source mirrors this cluster's topic, or an earlier link has moved it.
             if local.id == topic.id, image.mirrors[local.id] == nil || image.mirrors[local.id]?.link == "" {
-                return skip(.note, "topic-local", "this cluster accepts its writes", "")
+                return skip(.topicLocal, "this cluster accepts its writes", "")
             }
             let remedy = "Delete the local topic, or run `martlet mirror update \(link) --exclude-topics`"
-            return skip(.blocker, "topic-exists", "this cluster has another topic of that name", remedy)
+            return skip(.topicExists, "this cluster has another topic of that name", remedy)
         }
         guard state.phase.followsSource else { return .ignore }
         guard state.sourceID.isZero || topic.id.isZero || state.sourceID == topic.id else {
             let remedy = "Delete the local topic to mirror the new one, or keep it with `martlet mirror promote \(link) --force`"
-            return skip(.blocker, "topic-recreated", "it was deleted and created again on the source", remedy)
+            return skip(.topicRecreated, "it was deleted and created again on the source", remedy)
         }
         return .follow
     }
@@ -145,7 +145,7 @@ struct TopicPlan: Sendable {
             if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
             {
                 let text = "topic \(topic) uses tiered storage on the source, but keeps all its records on the nodes' disks here"
-                findings.append(MirrorFinding(.warning, "topic-tiered", text, remedy: "Set \(setting.name) with `martlet topics alter`"))
+                findings.append(MirrorFinding(.topicTiered, text, remedy: "Set \(setting.name) with `martlet topics alter`"))
             }
             guard MirroredSettings.followsSource(setting.name) else { continue }
             do {
@@ -157,14 +157,14 @@ struct TopicPlan: Sendable {
         }
         if !omitted.isEmpty {
             let text = "topic \(topic) has settings or values that Martlet does not support: \(Phrase.list(omitted.sorted()))"
-            findings.append(MirrorFinding(.note, "setting-not-copied", text))
+            findings.append(MirrorFinding(.settingNotCopied, text))
         }
         return configs
     }
 
     private func rejection(_ text: String, _ error: OperationError) -> MirrorFinding {
         MirrorFinding(
-            .blocker, "topic-rejected", "\(text): \(error.message ?? "\(error.kind)")",
+            .topicRejected, "\(text): \(error.message ?? "\(error.kind)")",
             remedy: "Remove the cause; the link retries by itself")
     }
 }

@@ -54,6 +54,12 @@ function verdict({ isWell, isComplete, findings, report }) {
     notice(warnings.includes(what) ? "warn" : "bad", h("strong", {}, sentence(what)), h("p", {}, sentence(advice) + (codes.get(what) ?? ""))));
 }
 
+/** @param {ClusterPage} page */
+function maintenance({ isComplete, report: { problems, nodes, nodesThatMayStop: ids } }) {
+  const which = ids.length === 0 ? "No node" : ids.length === nodes.length ? "Any one node" : `Only node ${ids.join(", ")}`;
+  return isComplete && problems.length > 0 && h("p.muted", {}, `${which} may be stopped now.`);
+}
+
 export function note() {
   import("./activity.js").then((module) => (activity = module).refresh(), () => {
     isActivityMissing = true;
@@ -68,7 +74,7 @@ export function view(page) {
   const waiting = h("p.empty.waiting", {}, isActivityMissing ? "This part could not be loaded. Reload the page." : "Loading…");
   return [
     heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
-    h("div.stack.verdict", { role: "status" }, verdict(page), report.note !== undefined && notice("warn", sentence(report.note))),
+    h("div.stack.verdict", { role: "status" }, verdict(page), maintenance(page), report.note !== undefined && notice("warn", sentence(report.note))),
     figures({
       "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
       Topics: count(report.topics),

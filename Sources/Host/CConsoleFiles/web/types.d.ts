@@ -47,7 +47,7 @@ interface ClusterNode {
 interface HealthProblem { kind: string; severity: string; text: string; remedy: string }
 interface Disk { node: number; totalBytes: number; freeBytes: number }
 interface ClusterPage {
-  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[]; note?: string };
+  report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[]; nodesThatMayStop: number[]; note?: string };
   isWell: boolean; isComplete: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
   lacking: { what: string; place: Place & Replicas }[]; paging: Paging;
 }

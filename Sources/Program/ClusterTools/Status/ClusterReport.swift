@@ -78,6 +78,8 @@ package struct ClusterReport: Encodable, Equatable {
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
     package var hasOnlyWarnings: Bool
+    /// The nodes of which any one may be stopped now. Empty if the report is not complete.
+    package var nodesThatMayStop: [Int32] = []
     /// False if the nodes did not report their own problems, so that there may be more than are listed.
     package var isComplete: Bool
     /// What was not checked; nil if the report is complete.
@@ -131,6 +133,7 @@ package struct ClusterReport: Encodable, Equatable {
         }
         self.nodes = nodes.values.sorted { $0.id < $1.id }
         unknownNodes = unknown.sorted()
+        if isComplete { nodesThatMayStop = self.nodes.map(\.id).filter { reasonsNotToStop($0).isEmpty } }
     }
 }
 
@@ -184,7 +187,14 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
+        if isComplete, !isWell { lines.append(maintenanceLine) }
         return lines + TextLayout.problems(problems.map { ("\($0.text) [\($0.kind)]", $0.remedy) }, note: note)
+    }
+
+    private var maintenanceLine: String {
+        if nodesThatMayStop.isEmpty { return "no node may be stopped now" }
+        return nodesThatMayStop.count == nodes.count
+            ? "any one node may be stopped now" : "only node \(nodesThatMayStop.abridged) may be stopped now"
     }
 
     /// Names the nodes whose old release keeps the cluster from raising its feature level.
@@ -239,9 +249,9 @@ extension ClusterReport {
 }
 
 extension ClusterReport {
-    /// The disk problems of the other nodes, which make it unsafe to stop this one.
+    /// The problems that make it unsafe to stop the node.
     package func reasonsNotToStop(_ node: Int32) -> [String] {
-        problems.filter { $0.kind.isDiskProblem && $0.node?.rawValue != node }.map { $0.text.plain() }
+        problems.filter { $0.forbidsStopping(NodeID(node)) }.map { $0.text.plain() }
     }
 }
 

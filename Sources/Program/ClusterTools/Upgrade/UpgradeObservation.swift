@@ -1,6 +1,7 @@
 import ClusterHealth
 import ClusterMetadata
 import DisplayText
+import Environment
 import KafkaClient
 
 /// The state of all nodes at one moment, as far as a rolling upgrade needs it.
@@ -12,7 +13,7 @@ struct UpgradeObservation {
         var state: NodeState
     }
 
-    /// A reason why the cluster is not healthy.
+    /// A reason why the next node must not stop yet.
     struct Lack: Equatable {
         /// The node that is at fault; nil if unknown.
         var node: Int32?
@@ -22,7 +23,9 @@ struct UpgradeObservation {
     var nodeCount: Int
     /// The nodes that did not respond, or whose connection has closed since the last observation, with the reason.
     var silent: [Int32: String] = [:]
-    /// The first problem of each node, and the first that belongs to no node.
+    /// The health verdict, in the view of the node with the newest metadata.
+    var problems: [HealthProblem] = []
+    /// The first blocker for which each node is at fault, and the first for which no node is known to be.
     var lacks: [Lack] = []
     /// The nodes that responded and are not drained.
     var active: Set<Int32> = []
@@ -32,7 +35,7 @@ struct UpgradeObservation {
     var outages: [Int32: String] = [:]
     /// How the cluster differs from the one for which the upgrade was planned.
     var change: String?
-    /// By node: what is wrong with its security settings. They are not ``lacks``, because a rolling restart is how settings change.
+    /// By node: what is wrong with its security settings.
     var securityProblems: [Int32: [NodeAccount.Problem]] = [:]
 
     /// Why the node serves no client with the settings that it registered last, and the remedy; nil if it may serve.
@@ -44,21 +47,21 @@ struct UpgradeObservation {
 
 extension UpgradeObservation {
     /// Uses every node's response, because a node that has just started reports all replicas as in sync until it learns otherwise.
-    init(clusterID: String?, _ responses: [(node: Int32, answer: Result<Answer, KafkaClientError>)]) {
+    init(clusterID: String?, _ responses: [(node: Int32, answer: Result<Answer, KafkaClientError>)], at now: WallTime) {
         self.init(nodeCount: responses.count)
         let nodes = responses.map(\.node)
         var reported: [(node: Int32, answer: Answer)] = []
+        var contacts: [Int32: ClusterSurvey.Response] = [:]
         for (node, result) in responses {
             if nodeCount < 3 { outages[node] = "the cluster has fewer than three nodes" }
             switch result {
             case .success(let answer):
                 reported.append((node, answer))
                 if answer.state == .active { active.insert(node) }
-                for problem in answer.account.problems where HealthProblem.Kind(problem.kind).isDiskProblem {
-                    lack(node, "node \(node): \(problem.text.plain())")
-                }
+                contacts[node] = .account(answer.account)
             case .failure(let error):
                 silent[node] = "\(error)"
+                contacts[node] = .failed("\(error)")
                 lack(node, "node \(node) does not respond")
             }
         }
@@ -66,17 +69,18 @@ extension UpgradeObservation {
         let newest = reported.first(where: { $0.answer.view.controller == $0.node }) ?? reported.first
         securityProblems = newest?.answer.account.securityProblems ?? [:]
         for (node, answer) in reported {
-            for problem in answer.account.problems where HealthProblem.Kind(problem.kind) == .anonymousSuperUser {
-                securityProblems[node, default: []].append(problem)
-            }
             noteChange(answer, of: node, among: nodes, clusterID)
-            for other in nodes where other != node && answer.account.hears?.contains(other) != true {
-                lack(other, "node \(node) has no contact with node \(other)")
-            }
             notePartitions(answer.view)
-            if answer.view.controller == nil { lack(nil, "node \(node) knows of no controller") }
-            if answer.account.shardsLacking > 0 { lack(nil, "coordinator shards are under-replicated") }
+            let verdict = HealthVerdict(ClusterSurvey(view: answer.view, now: now, responses: contacts).facts)
+            if node == newest?.node { problems = verdict.problems }
+            for blocker in verdict.blockers { note(blocker) }
         }
+    }
+
+    private mutating func note(_ blocker: HealthProblem) {
+        let text = "\(blocker.text.plain()) [\(blocker.kind)]"
+        if blocker.culprits.isEmpty { lack(nil, text) }
+        for culprit in blocker.culprits { lack(culprit.rawValue, text) }
     }
 
     private mutating func noteChange(_ response: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
@@ -95,17 +99,10 @@ extension UpgradeObservation {
         var led: [Int32: Int] = [:]
         for topic in view.topics {
             for partition in topic.partitions {
-                let place = TopicPartition(topic.name, partition.index)
                 for replica in partition.replicas where partition.replicas.count < 3 && outages[replica] == nil {
                     outages[replica] = "topic \(topic.name) has fewer than three replicas"
                 }
-                guard partition.leader >= 0 else {
-                    lack(nil, "\(place) has no leader")
-                    continue
-                }
-                for replica in partition.replicas where !partition.inSync.contains(replica) {
-                    lack(replica, "\(place) is out of sync on node \(replica)")
-                }
+                guard partition.leader >= 0 else { continue }
                 if partition.replicas.contains(where: { $0 != partition.leader && active.contains($0) }) {
                     led[partition.leader, default: 0] += 1
                 }
@@ -114,7 +111,7 @@ extension UpgradeObservation {
         leaderships.merge(led, uniquingKeysWith: max)
     }
 
-    private mutating func lack(_ node: Int32?, _ text: @autoclosure () -> String) {
-        if !lacks.contains(where: { $0.node == node }) { lacks.append(Lack(node: node, text: text())) }
+    private mutating func lack(_ node: Int32?, _ text: String) {
+        if !lacks.contains(where: { $0.node == node }) { lacks.append(Lack(node: node, text: text)) }
     }
 }

@@ -1,24 +1,23 @@
 import ClusterHealth
+import DisplayText
 import KafkaClient
 
 /// What an upgrade reports after its last node.
 struct UpgradeOutcome {
-    private(set) var lines: [String]
-    /// False if all nodes were restarted and the cluster is degraded. After only some nodes, their settings are expected to differ.
-    private(set) var isSuccess = true
+    let lines: [String]
+    /// False if all nodes were restarted and their security settings leave the cluster degraded. After only some nodes, the settings are
+    /// expected to differ.
+    let isSuccess: Bool
 
     init(restarted: [Int32], _ observation: UpgradeObservation) {
         let nodes = "restarted nodes \(UpgradeRun.list(restarted))"
-        let isHealthy = observation.securityProblems.values.allSatisfy { $0.isEmpty }
-        lines = [isHealthy ? "\(nodes); the cluster is healthy" : "\(nodes); the security settings need attention:"]
-        for (node, problems) in observation.securityProblems.sorted(by: { $0.key < $1.key }) {
-            for problem in problems {
-                lines.append("  node \(node): \(problem.text)")
-                lines.append("    -> \(problem.remedy)")
-                let kind = HealthProblem.Kind(problem.kind)
-                let isDegraded = kind == .aclsNotEnforced || kind == .servesNoClient
-                if isDegraded, restarted.count >= observation.nodeCount { isSuccess = false }
-            }
+        let problems = observation.problems.map { (text: "\($0.text) [\($0.kind)]", remedy: $0.remedy) }
+        if problems.isEmpty {
+            lines = ["\(nodes); the cluster is healthy"]
+        } else {
+            lines = ["\(nodes); these problems remain:"] + TextLayout.problems(problems, note: nil)
         }
+        let isSecure = observation.securityProblems.values.joined().allSatisfy { HealthProblem.Kind($0.kind).severity == .warning }
+        isSuccess = isSecure || restarted.count < observation.nodeCount
     }
 }

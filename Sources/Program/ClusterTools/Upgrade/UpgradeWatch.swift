@@ -1,4 +1,6 @@
 import ClusterMetadata
+import Environment
+import Foundation
 import KafkaClient
 
 /// Observes every node over a connection that stays open between observations. That reveals every restart, however quick, in any release.
@@ -34,7 +36,8 @@ struct UpgradeWatch {
                 responses.append((node.id, .failure(error)))
             }
         }
-        return UpgradeObservation(clusterID: clusterID, responses)
+        let now = WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000))
+        return UpgradeObservation(clusterID: clusterID, responses, at: now)
     }
 
     func close() async {

@@ -82,7 +82,7 @@ struct Shortages {
             hasMoved() || world.nodes.allSatisfy { lagging(in: group, seenBy: $0) == [follower.configuration.id] }
         }
         guard !hasMoved() else { return try world.run(until: until) }
-        for node in world.nodes.compactMap({ $0.alive?.node }) where HealthVerdict(node.gateway.health.facts).hasOnlyWarnings {
+        for node in world.nodes.compactMap({ $0.alive?.node }) where HealthVerdict(node.gateway.health.facts).blockers.isEmpty {
             throw SimulationFailure(.safety, "the health verdict of node \(node.configuration.id) misses a stuck follower")
         }
         world.saw(.stuckFollowerReported)

@@ -3,16 +3,44 @@ import ClusterTools
 import KafkaClient
 
 struct ClusterStatus: AsyncParsableCommand {
+    /// The value of `--may-stop`.
+    enum StopTarget: ExpressibleByArgument, Equatable {
+        case anyNode
+        case node(Int32)
+
+        init?(argument: String) {
+            guard let target = argument == "any" ? Self.anyNode : Int32(argument).map(Self.node) else { return nil }
+            self = target
+        }
+
+        /// Why the report does not allow the stop; nil if it does.
+        func refusal(in report: ClusterReport) -> String? {
+            guard report.isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
+            var nodes = report.nodes.map(\.id)
+            if case .node(let id) = self {
+                guard nodes.contains(id) else { return "the cluster does not list node \(id)" }
+                nodes = [id]
+            }
+            for node in nodes {
+                if let reason = report.reasonsNotToStop(node).first { return "do not stop node \(node): \(reason)" }
+            }
+            return nil
+        }
+    }
+
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show the nodes, their releases and leaderships, and the cluster's problems.",
         discussion: """
             Prints "all is well" if the cluster would survive the loss of any one node as configured, and nothing is stuck. Otherwise \
-            it lists each problem with what to do. Exits with status 1 if something is unavailable or degraded, so that scripts can \
-            wait until the cluster is fully replicated. A warning, such as a drained node, leaves the exit status at 0.
+            it lists each problem with what to do. Exits with status 1 if something is unavailable or degraded. A warning, such as a \
+            drained node or an application's problem, leaves the exit status at 0.
+
+            With --may-stop, the exit status says only whether that node may be stopped now. Problems that cost no redundancy, such as \
+            a stalled mirror, then do not count. martlet cluster upgrade waits for the same problems as --may-stop any.
 
             EXAMPLES
               martlet cluster status
-              until martlet cluster status >/dev/null; do sleep 1; done
+              until martlet cluster status --may-stop 2 >/dev/null; do sleep 1; done
               martlet cluster status --output json
             """)
 
@@ -20,11 +48,19 @@ struct ClusterStatus: AsyncParsableCommand {
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
+    @Option(help: ArgumentHelp("Succeed only if this node may be stopped now: its id, or any.", valueName: "node"))
+    var mayStop: StopTarget?
+
     func run() async throws {
         let report = try await cluster.withClient { client in try await Self.report(of: client) }
         switch output {
         case .json: try Console.json(report)
         case .table: for line in report.lines { Console.line(line) }
+        }
+        if let mayStop {
+            guard let refusal = mayStop.refusal(in: report) else { return }
+            Console.note(refusal)
+            throw ExitCode(1)
         }
         if !report.hasOnlyWarnings { throw ExitCode(1) }
     }

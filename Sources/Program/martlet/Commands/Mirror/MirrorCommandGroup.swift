@@ -63,7 +63,7 @@ struct MirrorOutput: ParsableArguments {
 
     static func print(_ findings: [MirrorFinding]) {
         for finding in findings {
-            Console.line("\(finding.severity): \(finding.text.plain())")
+            Console.line("\(finding.severity): \(finding.text.plain()) [\(finding.code.plain())]")
             if !finding.remedy.isEmpty { Console.line("   -> \(finding.remedy.plain())") }
         }
     }

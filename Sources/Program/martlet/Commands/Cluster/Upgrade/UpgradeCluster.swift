@@ -7,8 +7,8 @@ struct UpgradeCluster: AsyncParsableCommand {
         commandName: "upgrade",
         abstract: "Run a rolling upgrade or rolling restart: restart one node at a time while clients keep working.",
         discussion: """
-            The command drains each node, restarts it, waits until the cluster is healthy, activates the node and watches it. At the \
-            first problem it stops, prints the reason and exits with status 1. You can interrupt it at any time: the same command \
+            The command drains each node, restarts it, waits until any node may stop again, activates the node and watches it. If a \
+            step fails, it stops, prints the reason and exits with status 1. You can interrupt it at any time: the same command \
             resumes the upgrade.
 
             {id} is replaced by a node's id, and {host} by the host that it advertises.

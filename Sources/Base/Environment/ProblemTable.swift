@@ -1,0 +1,153 @@
+// The table of health problems. A new problem is one declaration here. `scripts/problem-codes` then updates `all`, the alert rules and the
+// manual, for which it reads the meaning, the remedy and the alert from the comment.
+//
+// A problem that an application causes is a warning, because it must never block maintenance.
+
+extension NodeProblem.Kind {
+    /// The metadata group has no leader. Topics cannot be created or changed. Remedy: Start the nodes that are down. If their disks are
+    /// lost, see docs/operate/recovery.md. Alert: MartletUnavailable.
+    package static let noController = Self("no_controller", .unavailable, mayStop: .noNode)
+    /// Coordinator shards have no leader. Their consumer groups and transactions wait. Remedy: Start the nodes that are down. If their
+    /// disks are lost, see docs/operate/recovery.md. Alert: MartletUnavailable.
+    package static let noCoordinator = Self("no_coordinator", .unavailable, mayStop: .noNode)
+    /// Partitions can be neither read nor written. Remedy: Start the nodes that are down. If their disks are lost, see
+    /// docs/operate/recovery.md. Alert: MartletUnavailable.
+    package static let noLeader = Self("no_leader", .unavailable, mayStop: .noNode)
+    /// Partitions can be read, but not written. Remedy: Start the nodes that are down. If their disks are lost, see
+    /// docs/operate/recovery.md. Alert: MartletUnavailable.
+    package static let noMajority = Self("no_majority", .unavailable, mayStop: .noNode)
+    /// Replicas of partitions, coordinator shards or the metadata are offline, lagging or not voters yet. Remedy: Wait until they catch up.
+    /// Do not stop another node. Alert: MartletUnderReplicated.
+    package static let underReplicated = Self("under_replicated", .degraded, mayStop: .noNode)
+    /// The metadata and the coordinators have fewer than three voters. It is a warning if the cluster has two nodes or a partition has two
+    /// replicas, which survive no loss. Remedy: Keep three nodes running that are not leaving, and use replication factor 3. Alert:
+    /// MartletTooFewVoters.
+    package static let tooFewVoters = Self("too_few_voters", .degraded, mayStop: .noNode)
+    /// A node is stopped, is cut off, or waits for a controller before it accepts clients. Remedy: Start it, or replace it. Alert:
+    /// MartletNodeDown.
+    package static let nodeDown = Self("node_down", .degraded, mayStop: .affectedNode)
+    /// Replicas are assigned to a node that the cluster does not list. Remedy: Start the node, or decommission it. Alert: MartletNodeDown.
+    package static let nodeUnknown = Self("node_unknown", .degraded, mayStop: .noNode)
+    /// Two running nodes have no contact with each other, or one cannot forward requests to the other. Remedy: Check the network, the peer
+    /// addresses and the certificates. Alert: MartletNodesApart.
+    package static let nodesApart = Self("nodes_apart", .degraded, mayStop: .noNode)
+    /// A node has had no contact with the controller for 2 s, so its ACLs and settings may be old. Remedy: Start the nodes that are down,
+    /// and check the network. Alert: MartletNodeDown.
+    package static let staleMetadata = Self("stale_metadata", .degraded, mayStop: .affectedNode)
+    /// A node is running, but connecting to its advertised address fails or leads to another node. Remedy: Correct `advertised`. After a
+    /// reset, TLS or SASL error, check `max.connections`, the node's certificate and the login first.
+    package static let advertisedWrongly = Self("advertised_wrongly", .unavailable, mayStop: .affectedNode)
+    /// A node hands over its leaderships. It still votes. Remedy: Run `cluster activate` after the maintenance. Alert: MartletNodeDrained.
+    package static let nodeDrained = Self("node_drained", .warning, mayStop: .anyNode)
+    /// A node is being decommissioned. Remedy: Finish with `cluster remove-node`, or cancel with `cluster activate`. Alert:
+    /// MartletNodeLeaving.
+    package static let nodeLeaving = Self("node_leaving", .degraded, mayStop: .noNode)
+    /// A reassignment waits for a node that is down, or has made no progress for 120 s. Or no node can take a leaving node's replicas.
+    /// Remedy: Start or add a node, or reassign the partitions. Alert: MartletMoveStuck.
+    package static let moveStuck = Self("move_stuck", .degraded, mayStop: .noNode)
+    /// Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has space. Remedy:
+    /// Enlarge the disk, delete topics or shorten their retention. Alert: MartletDiskFull.
+    package static let diskFull = Self("disk_full", .unavailable, mayStop: .affectedNode)
+    /// New partitions, consumer groups, group settings, ACLs, users, quotas or delegation tokens are rejected. Or a node has rejected a
+    /// connection in the last minute because of `max.connections` or the open file limit, or a request because of a shared limit. Or a
+    /// group's regular expression is too costly to match. Remedy: Delete what is unused, or raise the limit that the problem names. Alert:
+    /// MartletLimitReached.
+    package static let limitReached = Self("limit_reached", .warning, mayStop: .anyNode)
+    /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace the file. Alert:
+    /// MartletCertificateExpiring.
+    package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)
+    /// A node has been unable to read the schema registry's topic for 10 s. It serves only the schemas that it knows. Remedy: Start the
+    /// nodes with the replicas of `__martlet_schemas`. Alert: MartletRegistryUnavailable.
+    package static let registryUnavailable = Self("registry_unavailable", .degraded, mayStop: .anyNode)
+    /// A node cannot compact a partition. Remedy: Free disk space, or fix the reported cause. Alert: MartletBackgroundWorkFailing.
+    package static let notCompacted = Self("not_compacted", .warning, mayStop: .anyNode)
+    /// Uploads to tiered storage or deletions from it fail, or more data waits than still fits on the disk. Remedy: Check the object store.
+    /// Alert: MartletBackgroundWorkFailing.
+    package static let notArchived = Self("not_archived", .warning, mayStop: .anyNode)
+    /// A node would not enforce the cluster's ACLs, or has a listener with a weaker protocol or without the cluster's authentication. It
+    /// rejects all clients. Remedy: Restart it with the cluster's security settings. Alert: MartletWeakerNode.
+    package static let servesNoClient = Self("serves_no_client", .degraded, mayStop: .affectedNode)
+    /// A node serves clients without enforcing ACLs, while other nodes enforce them. Remedy: Finish enabling ACLs. Alert:
+    /// MartletWeakerNode.
+    package static let aclsNotEnforced = Self("acls_not_enforced", .degraded, mayStop: .anyNode)
+    /// A node lacks one of the cluster's listeners, so it gets no leaderships. Clients of that listener see its replicas as offline, so
+    /// commands that use it also report `under_replicated`. Remedy: Add the listener, or finish removing it from all nodes. Alert:
+    /// MartletSecuritySettings.
+    package static let listenerMissing = Self("listener_missing", .warning, mayStop: .anyNode)
+    /// The nodes differ in their super users, listeners or authentication settings. Or `security.downgrade.enable` is set. Remedy: Give all
+    /// nodes the same settings, or finish the rolling restart. Alert: MartletSecuritySettings.
+    package static let securityDiffers = Self("security_differs", .warning, mayStop: .anyNode)
+    /// `User:ANONYMOUS` is a super user, and a listener other than a local `PLAINTEXT` one admits clients without authentication. Remedy:
+    /// Use a named super user. Alert: MartletSecuritySettings.
+    package static let anonymousSuperUser = Self("anonymous_super_user", .warning, mayStop: .anyNode)
+    /// A group of the consumer protocol has been `Assigning` or `Reconciling` without a new target for 120 s
+    /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that the
+    /// problem names. For a group in `Assigning`, read the coordinator's log. Alert: MartletRebalanceStuck.
+    package static let rebalanceStuck = Self("rebalance_stuck", .warning, mayStop: .anyNode)
+    /// A node's single-address listeners serve no client, because other nodes run an older release. Remedy: Upgrade the other nodes. Alert:
+    /// MartletListenerWaiting.
+    package static let listenerWaiting = Self("listener_waiting", .warning, mayStop: .anyNode)
+    /// A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful stop waits for
+    /// the disk; SIGKILL is safe. Alert: MartletSlowDisk.
+    package static let slowDisk = Self("slow_disk", .degraded, mayStop: .affectedNode)
+    /// A node has run out of file descriptors or inodes. Reads and writes that need another file wait, and other nodes lead. Remedy: Raise
+    /// the open file limit, or free inodes. Alert: MartletStalled.
+    package static let outOfFiles = Self("out_of_files", .degraded, mayStop: .affectedNode)
+    /// Writes have waited or been rejected for 10 s, or a core has been blocked for 30 s. Remedy: Check the disks and the network that the
+    /// problem names. Alert: MartletStalled.
+    package static let writesStalled = Self("writes_stalled", .unavailable, mayStop: .affectedNode)
+    /// A follower has been unable to apply committed records for 10 s. Remedy: Check the node's log and its disk. Alert: MartletStalled.
+    package static let replicaStalled = Self("replica_stalled", .degraded, mayStop: .affectedNode)
+    /// A transaction is still open 30 s after it should have ended, so `read_committed` consumers wait. Remedy: Fix unavailable partitions
+    /// and coordinators, or run `martlet transactions abort`. Alert: MartletStalled.
+    package static let transactionStalled = Self("transaction_stalled", .degraded, mayStop: .anyNode)
+    /// A node has found damaged data on its disk. Remedy: Wait for the repair, and replace the disk if this recurs. If no copy is intact,
+    /// follow the advice in the message. Alert: MartletDamagedData.
+    package static let damagedData = Self("damaged_data", .degraded, mayStop: .affectedNode)
+    /// A node has a damaged journal or checkpoint, or its disk was rolled back. Its replicas do not vote until they have caught up. Remedy:
+    /// Start all other nodes, and wait. Do not empty the node. The message says if a recovery is needed. Alert: MartletLostHistory.
+    package static let lostHistory = Self("lost_history", .degraded, mayStop: .affectedNode)
+    /// A node of another cluster takes this cluster's nodes for its peers. One of the two was probably bootstrapped by mistake. Remedy:
+    /// Decide which has your data, and restart the other's nodes with empty data directories and `--join-only`. Alert: MartletLostHistory.
+    package static let secondCluster = Self("second_cluster", .degraded, mayStop: .anyNode)
+    /// Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage. Remedy: Put back
+    /// what `martlet archive verify` lists, or see docs/operate/recovery.md. Alert: MartletArchiveIncomplete.
+    package static let archiveIncomplete = Self("archive_incomplete", .degraded, mayStop: .anyNode)
+    /// The controller cannot renew the recovery point, so a restore would go back further than it should. Remedy: Fix the reported cause,
+    /// and run `martlet archive flush`. Every archived partition needs a leader. Alert: MartletBackgroundWorkFailing.
+    package static let recoveryPointStalled = Self("recovery_point_stalled", .degraded, mayStop: .anyNode)
+    /// A node still holds deleted records past their deadline. Remedy: Look for a full, slow or failing disk. With many active partitions,
+    /// raise `limits.disk.erasure-max-ms`. Alert: MartletErasureOverdue.
+    package static let erasureOverdue = Self("erasure_overdue", .degraded, mayStop: .anyNode)
+    /// Another cluster owns the archive, so this one writes and deletes nothing there. Remedy: After a restore, move the clients and stop
+    /// this cluster, or undo it with `martlet archive reclaim`. Otherwise give it a prefix of its own. Alert: MartletArchiveNotOwned.
+    package static let archiveNotOwned = Self("archive_not_owned", .degraded, mayStop: .anyNode)
+    /// A node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there. Remedy: Correct the node's
+    /// `archive` setting, and restart it. Alert: MartletArchiveNotOwned.
+    package static let archiveMisplaced = Self("archive_misplaced", .degraded, mayStop: .anyNode)
+    /// The archive has changes that the cluster does not know, usually because it was started from a backup. It writes and deletes nothing
+    /// there. Remedy: Keep the cluster's history with `martlet archive reclaim`, or restore into a new cluster. Alert:
+    /// MartletArchiveNotOwned.
+    package static let archiveAhead = Self("archive_ahead", .degraded, mayStop: .anyNode)
+    /// A restore from tiered storage is running or was interrupted, so consumers of its topics wait. Remedy: If it was interrupted, run the
+    /// same `martlet archive restore` again. Alert: MartletBackgroundWorkFailing.
+    package static let restoreIncomplete = Self("restore_incomplete", .degraded, mayStop: .anyNode)
+    /// Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker and filer. The
+    /// problem names the last error. Alert: MartletBackgroundWorkFailing.
+    package static let publishingStalled = Self("publishing_stalled", .degraded, mayStop: .anyNode)
+    /// A share group's dead letters cannot be written. Their records stay unfinished. Remedy: Create the dead-letter topic with
+    /// `errors.deadletterqueue.group.enable=true`, or fix the reported cause. Alert: MartletDeadLettersStalled.
+    package static let deadLettersStalled = Self("dead_letters_stalled", .warning, mayStop: .anyNode)
+    /// The controller cannot reach the source of a link. Remedy: Check the source, or change its address or credentials with `martlet
+    /// mirror update`. If it is lost, run `martlet mirror promote --force`. Alert: MartletMirrorFailing.
+    package static let mirrorSourceDown = Self("mirror_source_down", .degraded, mayStop: .anyNode)
+    /// A link does not copy a topic, a partition, offsets, ACLs or quotas, or a reversal is stuck. Remedy: `martlet mirror status` names
+    /// the cause and the next command. Alert: MartletMirrorFailing.
+    package static let mirrorStalled = Self("mirror_stalled", .degraded, mayStop: .anyNode)
+    /// A group has long been waiting to move from a link's source, or runs in both clusters. Remedy: Stop its members on the source. If the
+    /// source is down, run `martlet mirror move-group`. Alert: MartletMirrorFailing.
+    package static let mirrorGroupStuck = Self("mirror_group_stuck", .warning, mayStop: .anyNode)
+    /// A producer has written to a topic on the source after its promotion. Those records are not copied. Remedy: Move the producer, and
+    /// copy its records with `scripts/copy-records`. Deleting the link ends the problem. Alert: MartletMirrorFailing.
+    package static let mirrorSourceWritten = Self("mirror_source_written", .warning, mayStop: .anyNode)
+}

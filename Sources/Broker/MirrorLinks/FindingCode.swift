@@ -1,0 +1,202 @@
+import PeerCalls
+
+/// The table of a link's findings. A new finding is one declaration here, from which `scripts/problem-codes` updates the manual.
+///
+/// No finding keeps a node from stopping: a blocker blocks only the mirror command that reports it.
+struct FindingCode {
+    let text: String
+    /// The usual severity. The comment on a code says when a command raises or lowers it.
+    let severity: MirrorFinding.Severity
+
+    private init(_ text: String, _ severity: MirrorFinding.Severity) {
+        self.text = text
+        self.severity = severity
+    }
+
+    // MARK: - The source and the copy
+
+    /// The link cannot reach its source. Remedy: Check the source, or run `martlet mirror update`. If it is lost, run `martlet mirror
+    /// promote --force`.
+    static let sourceUnavailable = Self("source-unavailable", .blocker)
+    /// The source has lost, deleted or replaced records of a partition, so its copy has stopped. Remedy: Run `martlet mirror recopy`, or
+    /// keep the copy with `martlet mirror promote --force`.
+    static let partitionStopped = Self("partition-stopped", .blocker)
+    /// A partition's copy makes no progress, or its records can no longer be written back to the source. Remedy: Check the source, and the
+    /// ACLs of the link's user there. After a revert, follow the advice in the message.
+    static let partitionStalled = Self("partition-stalled", .warning)
+    /// No leader has reported for a mirrored partition. It is a warning in a forced promotion. Remedy: Run `martlet cluster status`.
+    static let partitionUnavailable = Self("partition-unavailable", .blocker)
+    /// A recopy discards records that the source no longer has. Remedy: Save those records first if you need them.
+    static let partitionDiscarded = Self("partition-discarded", .warning)
+    /// A stopped partition is still saving the records that the source lacks. Remedy: Repeat the recopy later.
+    static let recordsUnsaved = Self("records-unsaved", .blocker)
+    /// Records that only one cluster had were saved to a file and discarded. Remedy: Check the file that the message names, and produce the
+    /// records that you need again.
+    static let recordsSaved = Self("records-saved", .warning)
+
+    // MARK: - Topics
+
+    /// An expression in `--topics` matches no mirrored topic yet. Remedy: Match whole names, as `orders.*` does, and allow the link's user
+    /// Describe on the topics.
+    static let noTopics = Self("no-topics", .warning)
+    /// The link is still creating topics. Remedy: Wait.
+    static let topicsPending = Self("topics-pending", .note)
+    /// Topics no longer match the link, but stay mirrors. Remedy: Promote or delete them.
+    static let topicsKept = Self("topics-kept", .note)
+    /// The link cannot read a topic's settings on the source. Remedy: Allow the link's user Read and DescribeConfigs on the topic.
+    static let topicDenied = Self("topic-denied", .blocker)
+    /// A topic is deleted on the source, or hidden from the link's user. It blocks a recopy. Remedy: Check the source's ACLs. Or delete the
+    /// topic here too, or keep it with `martlet mirror promote --force`.
+    static let topicMissing = Self("topic-missing", .warning)
+    /// This cluster rejects the creation of a topic, or a change to it. Remedy: Remove the reported cause. The link retries by itself.
+    static let topicRejected = Self("topic-rejected", .blocker)
+    /// A topic is not copied, because it was deleted here. Remedy: To mirror it again, run `martlet mirror recopy`.
+    static let topicDeleted = Self("topic-deleted", .note)
+    /// A topic is not copied, because it appeared after the link's promotion. Remedy: To mirror it, name it in `martlet mirror update
+    /// --topics`.
+    static let topicLate = Self("topic-late", .warning)
+    /// A topic is not copied, because this cluster accepts its writes. Remedy: None is needed.
+    static let topicLocal = Self("topic-local", .note)
+    /// This cluster has another topic with the name of one on the source. Remedy: Delete the local topic, or run `martlet mirror update
+    /// --exclude-topics`.
+    static let topicExists = Self("topic-exists", .blocker)
+    /// A topic was deleted and created again on the source. Remedy: Delete the local topic to mirror the new one, or keep it with `martlet
+    /// mirror promote --force`.
+    static let topicRecreated = Self("topic-recreated", .blocker)
+    /// A topic uses tiered storage on the source, but keeps all its records on the nodes' disks here. Remedy: Enable tiered storage for it
+    /// with `martlet topics alter`.
+    static let topicTiered = Self("topic-tiered", .warning)
+    /// A topic has another id than on the source, because an earlier copy had that id. Remedy: Restart franz-go clients when they move.
+    static let topicIDDiffers = Self("topic-id-differs", .note)
+    /// A topic is not copied while a restore from tiered storage is in progress. Remedy: Finish the restore.
+    static let restorePending = Self("restore-pending", .warning)
+    /// A topic has settings or values that Martlet does not support. Remedy: Check that its applications do not depend on them.
+    static let settingNotCopied = Self("setting-not-copied", .note)
+    /// The source has a schema registry's topic, which the link does not copy. Remedy: To use this cluster's registry, run `martlet schemas
+    /// import` before consumers move.
+    static let schemasNotCopied = Self("schemas-not-copied", .note)
+    /// A topic validates its records, but this cluster has no schemas. It blocks a planned promotion. Remedy: Run `martlet schemas import`,
+    /// or turn the validation off.
+    static let schemasMissing = Self("schemas-missing", .warning)
+
+    // MARK: - ACLs, quotas and users
+
+    /// ACLs are not copied. It is a blocker if the source rejects the request, and a note if it has no authorizer. Remedy: Allow the link's
+    /// user Describe on the source cluster, or fix the reported cause.
+    static let aclsNotCopied = Self("acls-not-copied", .warning)
+    /// Quotas are not copied. It is a blocker if the source rejects the request, and a note if its security is disabled. Remedy: Allow the
+    /// link's user DescribeConfigs on the source cluster, or fix the reported cause.
+    static let quotasNotCopied = Self("quotas-not-copied", .warning)
+    /// This cluster does not enforce the copied ACLs. Remedy: Enable the authorizer on all nodes.
+    static let aclsNotEnforced = Self("acls-not-enforced", .warning)
+    /// The source hides its SCRAM users from the link, and may hide groups. Remedy: Allow the link's user Describe on the source cluster
+    /// and its groups.
+    static let clusterDenied = Self("cluster-denied", .warning)
+    /// The source does not list its SCRAM users. Remedy: Check that the applications' users exist here.
+    static let usersUnknown = Self("users-unknown", .note)
+    /// SCRAM users of the source do not exist here. Kafka does not export passwords. Remedy: Create them with `martlet users`.
+    static let usersMissing = Self("users-missing", .warning)
+
+    // MARK: - Groups
+
+    /// The link cannot read the source's groups, so their offsets may be old. It is a warning in the status, in a reversal and with
+    /// `--ignore-clients`. Remedy: Check both clusters. If the source is lost, run `martlet mirror promote --force`.
+    static let groupsUnknown = Self("groups-unknown", .blocker)
+    /// A group still runs on the source. It is a warning with `--ignore-clients` and when the link is deleted, and a note in a reversal.
+    /// Remedy: Point its consumers at this cluster.
+    static let groupOnSource = Self("group-on-source", .blocker)
+    /// A group runs in both clusters, so it processes records twice. Remedy: Stop its consumers in one cluster.
+    static let groupOnBothSides = Self("group-on-both-sides", .warning)
+    /// A group cannot start here yet. Remedy: Stop its members on the source. `martlet mirror move-group` starts it at once, with the
+    /// offsets copied so far.
+    static let groupWaiting = Self("group-waiting", .warning)
+    /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
+    /// run `martlet mirror update --exclude-groups`.
+    static let groupNotCopied = Self("group-not-copied", .warning)
+    /// A group has not gone back to the source yet. Remedy: Stop its consumers here, and start them on the source once the status shows the
+    /// group as idle.
+    static let groupReturning = Self("group-returning", .warning)
+    /// A group also reads topics that are not mirrored. Remedy: If it still needs them, add them with `martlet mirror update --topics`.
+    static let groupPartlyMirrored = Self("group-partly-mirrored", .warning)
+    /// The link has not seen a group that you move. Remedy: Check its name in `martlet mirror status`.
+    static let groupUnknown = Self("group-unknown", .warning)
+    /// Deleting the link's topics deletes offsets that groups have committed here. Remedy: To copy them to the source, first run `martlet
+    /// mirror revert`.
+    static let groupMoved = Self("group-moved", .warning)
+
+    // MARK: - Promotion
+
+    /// The mirror lags too much for a planned promotion. Remedy: Wait until `martlet mirror status` shows little lag.
+    static let lag = Self("lag", .blocker)
+    /// The copy of a partition has not started. Remedy: Check the source, and the ACLs of the link's user there.
+    static let copyNotStarted = Self("copy-not-started", .blocker)
+    /// Transactions are open on the source. Remedy: Stop transactional applications before the promotion, and start them on this cluster
+    /// after it.
+    static let openTransaction = Self("open-transaction", .blocker)
+    /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
+    static let transactionalProducer = Self("transactional-producer", .warning)
+    /// Producers still write directly to the source. It is a warning with `--ignore-clients`. Remedy: Point them at this cluster.
+    static let producerOnSource = Self("producer-on-source", .blocker)
+    /// Producers have recently written directly to the source. Remedy: Check that they have moved or stopped.
+    static let producerWasOnSource = Self("producer-was-on-source", .note)
+    /// A producer has written to the source since the promotion. This cluster lacks those records. Remedy: Move the producer, run `martlet
+    /// mirror fence`, and copy the records with `scripts/copy-records`.
+    static let forgottenProducer = Self("forgotten-producer", .warning)
+    /// A topic's last cut-over was given up. It is a blocker in the result of a reversal. Remedy: Remove the reported cause, and run the
+    /// command again.
+    static let promotionFailed = Self("promotion-failed", .warning)
+    /// The link is going back to the source, so it cannot be promoted. Remedy: Run `martlet mirror revert --cancel`.
+    static let linkReverting = Self("link-reverting", .blocker)
+    /// A fence does not stop super users. Where a topic without ACLs is open to everyone, it also ends all reads. Remedy: Check the
+    /// source's super users and consumers first.
+    static let fenceLimits = Self("fence-limits", .note)
+
+    // MARK: - Forced promotion
+
+    /// The number of records that a forced promotion loses, as far as it is known. Remedy: If the source is up, promote without `--force`.
+    static let estimatedLoss = Self("estimated-loss", .warning)
+    /// Clients that still reach the source keep using it after a forced promotion. Remedy: If the source is up, promote without `--force`.
+    static let sourceNotStopped = Self("source-not-stopped", .warning)
+    /// A running consumer may be past the copied records, and then skips new ones. Remedy: Stop such consumers first, or reset them to the
+    /// promotion offsets in `martlet mirror status --partitions`.
+    static let consumersPastCopy = Self("consumers-past-copy", .warning)
+    /// A forced promotion aborts the open transactions. Remedy: Let the applications repeat them on this cluster.
+    static let abortedTransaction = Self("aborted-transaction", .warning)
+    /// Only a part of a transaction was copied. Remedy: Check the application's data for the missing part.
+    static let tornTransaction = Self("torn-transaction", .warning)
+    /// Committed offsets were past the copied records, and are now at their end. Remedy: None is needed.
+    static let offsetsLowered = Self("offsets-lowered", .warning)
+    /// Some groups' offsets were checked only after the promotion, so they may have skipped new records. Remedy: If producers were running,
+    /// see `martlet groups history`.
+    static let offsetsCheckedLate = Self("offsets-checked-late", .warning)
+
+    // MARK: - Going back, and deleting a link
+
+    /// A reversed link cannot be reverted. Remedy: Run `martlet mirror reverse` on the other cluster.
+    static let linkReversed = Self("link-reversed", .blocker)
+    /// The source may have other records at the same offsets, so a revert is not possible. Remedy: If the source is Martlet, run `martlet
+    /// mirror reverse`. Otherwise use `scripts/copy-records`.
+    static let sourceDiverged = Self("source-diverged", .blocker)
+    /// In a reversal, the source saves the records that only it has to files, and discards them. Remedy: Check those files afterwards.
+    static let sourceDiscards = Self("source-discards", .warning)
+    /// In a revert, records keep their offsets on the source only up to the first transaction or compaction gap. Remedy: Stop the producers
+    /// here, and start them on the source once the status shows no lag.
+    static let writeBack = Self("write-back", .warning)
+    /// Deleting the link ends the copy of new records to the source. Remedy: Stop the producers here, and wait until the status shows no
+    /// lag.
+    static let writeBackEnds = Self("write-back-ends", .warning)
+    /// Topics accept no writes, because a reversal waits for the other cluster. Remedy: Restore the other cluster. If it is lost, run
+    /// `martlet mirror promote --force`.
+    static let reversalStuck = Self("reversal-stuck", .blocker)
+    /// The link cannot be deleted, because some topics are still mirrors. Remedy: Promote them, or add `--delete-topics`.
+    static let topicsMirrored = Self("topics-mirrored", .blocker)
+    /// The link cannot be deleted during a cut-over. Remedy: Wait, or run `martlet mirror promote --force`.
+    static let topicsBusy = Self("topics-busy", .blocker)
+}
+
+extension MirrorFinding {
+    /// - Parameter severity: replaces the code's usual one.
+    init(_ code: FindingCode, _ text: String, remedy: String = "", as severity: Severity? = nil) {
+        self.init(severity ?? code.severity, code.text, text, remedy: remedy)
+    }
+}
