@@ -5,6 +5,7 @@ replicas: 3
 # Whether each upgrade moves replicas to the nodes after the first three, until they have their share.
 rebalance: true
 # Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
+# It also refuses an upgrade while `martlet cluster status --may-stop any` forbids a stop, for example because a disk is failing.
 allowOutage: false
 # Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users of the clients.
 schemaRegistry: true

@@ -139,3 +139,18 @@ def test_the_hook_checks_all_removals_together(shell: Callable, new_cluster: Cal
     subprocess.run([binary(), "topics", "create", "wide", "--replication-factor", "4", "--bootstrap", cluster.address], check=True)
     until("the loss of a replica is refused", lambda: "replication factor of wide (4)" in refusal(3, 5))
     until("a node that is gone already is no obstacle", lambda: not refusal(4, 6))
+
+
+def test_the_hook_refuses_an_upgrade_only_if_the_verdict_forbids_a_stop(shell: Callable, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(3, {"limits.groups.shards": 2})
+    first, _, third = cluster.nodes
+
+    def check() -> tuple[int, str]:
+        done = shell("check-health.sh", ATTEMPTS="1", MARTLET_BOOTSTRAP=first.address)
+        return done.returncode, done.stderr
+
+    first.martlet("cluster", "drain", "2")
+    until("a warning is no obstacle", lambda: check() == (0, ""))
+    assert third.stop() == 0
+    status, said = until("the missing node is reported", lambda: "[node_down]" in (result := check())[1] and result)
+    assert status == 1 and "set allowOutage=true" in said, said

@@ -4,6 +4,7 @@
 {{- with first . }}
 {{- $hasPasswords := and (eq $script "configure") .Values.auth.users }}
 {{- $isPrepare := eq $script "prepare" }}
+{{- $runsFirst := has $script (list "prepare" "check-health") }}
 {{- include "martlet.pod" . }}
 restartPolicy: Never
 containers:
@@ -41,8 +42,8 @@ containers:
       {{- end }}
 volumes:
   - { name: tmp, emptyDir: {} }
-  - { name: chart, configMap: { name: {{ include "martlet.name" . }}, optional: {{ $isPrepare }} } }
-  - { name: tls, secret: { secretName: {{ include "martlet.tlsSecret" . }}, items: [{ key: ca.crt, path: ca.crt }], optional: {{ $isPrepare }} } }
+  - { name: chart, configMap: { name: {{ include "martlet.name" . }}, optional: {{ $runsFirst }} } }
+  - { name: tls, secret: { secretName: {{ include "martlet.tlsSecret" . }}, items: [{ key: ca.crt, path: ca.crt }], optional: {{ $runsFirst }} } }
   {{- if $hasPasswords }}
   - name: passwords
     projected:
