@@ -74,7 +74,9 @@ struct LinkPromotion {
             var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
             uncopied += target.session.topics.findings.filter { $0.code == FindingCode.schemasNotCopied.text }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
-            let uncounted = words.leaderless.map { MirrorFinding(.partitionUnavailable, "\($0.text), so the loss may be larger", as: .warning) }
+            let uncounted = words.leaderless.map {
+                MirrorFinding(.partitionUnavailable, "\($0.text), so the loss may be larger", as: .warning)
+            }
             var findings = words.losses + uncounted + missing
             let text = "clients that still reach the source keep using it, and groups resume here from the offsets that were copied last"
             findings.append(MirrorFinding(.sourceNotStopped, text, remedy: "If the source is up, promote without --force"))

@@ -56,7 +56,8 @@ struct DrainNode: AsyncParsableCommand {
             }
             let reasons = try await client.report().reasonsNotToStop(node)
             for reason in reasons { Console.note(reason) }
-            let advice = reasons.isEmpty ? "you can stop it now" : "do not stop it until `martlet cluster status --may-stop \(node)` succeeds"
+            let advice =
+                reasons.isEmpty ? "you can stop it now" : "do not stop it until `martlet cluster status --may-stop \(node)` succeeds"
             try NodeChange(node: node, state: "drained").report(output, "node \(node) is drained; \(advice)")
         }
     }
