@@ -132,7 +132,7 @@ struct ClusterReportTests {
         let report = ClusterReport(survey)
         #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
         #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
-        #expect(report.nodesThatMayStop.isEmpty)
+        #expect(report.nodesThatMayStop.isEmpty && report.refusal(toStop: 1) != nil)
         #expect(report.lines.last == "all is well as far as could be checked")
         survey.responses = [1: response(of: 1), 2: response(of: 2)]
         #expect(ClusterReport(survey).isComplete)

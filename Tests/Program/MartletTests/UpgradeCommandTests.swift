@@ -80,8 +80,8 @@ struct UpgradeCommandTests {
         let report = ClusterReport(try #require(survey))
         let blocks = kind.mayStop != .anyNode
         #expect(observed.lacks.map(\.text) == (blocks ? ["node 3: the text [\(kind)]"] : []))
-        #expect((ClusterStatus.StopTarget.anyNode.refusal(in: report) != nil) == blocks)
-        #expect((ClusterStatus.StopTarget.node(3).refusal(in: report) != nil) == (kind.mayStop == .noNode))
+        #expect((report.refusal(toStop: nil) != nil) == blocks)
+        #expect((report.refusal(toStop: 3) != nil) == (kind.mayStop == .noNode))
         #expect(!(blocks && report.hasOnlyWarnings))
         #expect(UpgradeOutcome(restarted: [1], observed).lines.contains("1. node 3: the text [\(kind)]"))
     }

@@ -249,6 +249,19 @@ extension ClusterReport {
 }
 
 extension ClusterReport {
+    /// Why the node must not be stopped now; nil if it may.
+    /// - Parameter node: nil asks for every node.
+    package func refusal(toStop node: Int32?) -> String? {
+        guard isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
+        let listed = nodes.map(\.id)
+        if let node, !listed.contains(node) { return "the cluster does not list node \(node)" }
+        for id in listed where node == nil || id == node {
+            // The Helm chart's check-health.sh matches the first words.
+            if let reason = reasonsNotToStop(id).first { return "do not stop node \(id): \(reason)" }
+        }
+        return nil
+    }
+
     /// The problems that make it unsafe to stop the node.
     package func reasonsNotToStop(_ node: Int32) -> [String] {
         problems.filter { $0.forbidsStopping(NodeID(node)) }.map { $0.text.plain() }

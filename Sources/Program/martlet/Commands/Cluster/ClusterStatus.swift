@@ -4,7 +4,7 @@ import KafkaClient
 
 struct ClusterStatus: AsyncParsableCommand {
     /// The value of `--may-stop`.
-    enum StopTarget: ExpressibleByArgument, Equatable {
+    enum StopTarget: ExpressibleByArgument {
         case anyNode
         case node(Int32)
 
@@ -13,19 +13,7 @@ struct ClusterStatus: AsyncParsableCommand {
             self = target
         }
 
-        /// Why the report does not allow the stop; nil if it does.
-        func refusal(in report: ClusterReport) -> String? {
-            guard report.isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
-            var nodes = report.nodes.map(\.id)
-            if case .node(let id) = self {
-                guard nodes.contains(id) else { return "the cluster does not list node \(id)" }
-                nodes = [id]
-            }
-            for node in nodes {
-                if let reason = report.reasonsNotToStop(node).first { return "do not stop node \(node): \(reason)" }
-            }
-            return nil
-        }
+        var id: Int32? { if case .node(let id) = self { id } else { nil } }
     }
 
     static let configuration = CommandConfiguration(
@@ -58,7 +46,7 @@ struct ClusterStatus: AsyncParsableCommand {
         case .table: for line in report.lines { Console.line(line) }
         }
         if let mayStop {
-            guard let refusal = mayStop.refusal(in: report) else { return }
+            guard let refusal = report.refusal(toStop: mayStop.id) else { return }
             Console.note(refusal)
             throw ExitCode(1)
         }
