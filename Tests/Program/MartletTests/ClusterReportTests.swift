@@ -144,8 +144,8 @@ struct ClusterReportTests {
         survey.responses[2] = response(of: 2) { $0.problems = [problem] }
         #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
         #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
-        #expect(ClusterReport(survey).nodesThatMayStop == [2])
-        #expect(ClusterReport(survey).lines.contains("only node 2 may be stopped now"))
+        #expect(ClusterReport(survey).refusal(toStop: 2)?.contains("fewer than three nodes") == true)
+        #expect(ClusterReport(survey).lines.contains("no node may be stopped now"))
     }
 
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {

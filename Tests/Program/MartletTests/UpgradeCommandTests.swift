@@ -87,19 +87,21 @@ struct UpgradeCommandTests {
     }
 
     @Test func aResumedUpgradeRestartsItsBrokenNodeUnlessAnotherLags() {
-        func firstStep(inSync: [Int32]) -> UpgradeCourse.Step {
+        func firstStep(inSync: [Int32], mayStop: [Int32]) -> UpgradeCourse.Step {
             let observed = observation { answer in
                 answer.state = .drained
                 answer.account.problems = [NodeAccount.Problem(kind: "writes_stalled", text: "the text", remedy: "the remedy")]
                 answer.account.shardsLacking = 1
                 answer.view.topics[0].partitions[0].inSync = inSync
+                let report = ClusterReport(ClusterSurvey(view: answer.view, now: now, responses: [3: .account(answer.account)]))
+                #expect(report.nodesThatMayStop == mayStop)
             }
             let progress = UpgradeProgress(turn: .init(node: 3, activates: true))
             var course = UpgradeCourse(nodes: [3], progress: progress, rules: .init(patience: .seconds(9), settleTime: .seconds(1)))
             return course.next(observed, command: .succeeded, at: .zero)
         }
-        #expect(firstStep(inSync: [1, 2]) == .restart(3))
-        #expect(firstStep(inSync: [1, 3]) == .wait("the cluster is not healthy: node 3: the text [writes_stalled]"))
+        #expect(firstStep(inSync: [1, 2], mayStop: [3]) == .restart(3))
+        #expect(firstStep(inSync: [1, 3], mayStop: []) == .wait("the cluster is not healthy: node 3: the text [writes_stalled]"))
     }
 
     @Test(arguments: ["acls_not_enforced", "security_differs"])

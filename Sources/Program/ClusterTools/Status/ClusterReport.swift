@@ -133,7 +133,7 @@ package struct ClusterReport: Encodable, Equatable {
         }
         self.nodes = nodes.values.sorted { $0.id < $1.id }
         unknownNodes = unknown.sorted()
-        if isComplete { nodesThatMayStop = self.nodes.map(\.id).filter { reasonsNotToStop($0).isEmpty } }
+        nodesThatMayStop = self.nodes.map(\.id).filter { refusal(toStop: $0) == nil }
     }
 }
 
@@ -259,12 +259,16 @@ extension ClusterReport {
             // The Helm chart's check-health.sh matches the first words.
             if let reason = reasonsNotToStop(id).first { return "do not stop node \(id): \(reason)" }
         }
-        return nil
+        return listed.count < 3 ? "the cluster has fewer than three nodes, so stopping one causes an outage" : nil
     }
 
     /// The problems that make it unsafe to stop the node.
     package func reasonsNotToStop(_ node: Int32) -> [String] {
-        problems.filter { $0.forbidsStopping(NodeID(node)) }.map { $0.text.plain() }
+        let id = NodeID(node)
+        // The replicas of a broken node fall behind, and stopping it may be the remedy. A resumed upgrade restarts such a node too.
+        let isBroken = problems.contains { $0.mayStop == .affectedNode && $0.culprits == [id] }
+        let others = problems.filter { !(isBroken && $0.kind == .underReplicated && $0.culprits.allSatisfy { $0 == id }) }
+        return others.filter { $0.forbidsStopping(id) }.map { $0.text.plain() }
     }
 }
 

@@ -54,10 +54,9 @@ struct DrainNode: AsyncParsableCommand {
             if alone > 0 {
                 Console.note("\(alone) partitions have no other replica: they stay on this node and are unavailable while it is down")
             }
-            let reasons = try await client.report().reasonsNotToStop(node)
-            for reason in reasons { Console.note(reason) }
-            let advice =
-                reasons.isEmpty ? "you can stop it now" : "do not stop it until `martlet cluster status --may-stop \(node)` succeeds"
+            let refusal = try await client.report().refusal(toStop: node)
+            if let refusal { Console.note(refusal) }
+            let advice = refusal == nil ? "you can stop it now" : "check `martlet cluster status --may-stop \(node)` before you stop it"
             try NodeChange(node: node, state: "drained").report(output, "node \(node) is drained; \(advice)")
         }
     }
