@@ -132,6 +132,7 @@ struct ClusterReportTests {
         let report = ClusterReport(survey)
         #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
         #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
+        #expect(report.nodesThatMayStop.isEmpty && report.refusal(toStop: 1) != nil)
         #expect(report.lines.last == "all is well as far as could be checked")
         survey.responses = [1: response(of: 1), 2: response(of: 2)]
         #expect(ClusterReport(survey).isComplete)
@@ -143,6 +144,8 @@ struct ClusterReportTests {
         survey.responses[2] = response(of: 2) { $0.problems = [problem] }
         #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
         #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
+        #expect(ClusterReport(survey).refusal(toStop: 2)?.contains("fewer than three nodes") == true)
+        #expect(ClusterReport(survey).lines.contains("no node may be stopped now"))
     }
 
     @Test func theBootstrapNodeShowsThatNodesWithUselessAddressesAreRunning() {

@@ -78,6 +78,8 @@ package struct ClusterReport: Encodable, Equatable {
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
     package var hasOnlyWarnings: Bool
+    /// The nodes of which any one may be stopped now. Empty if the report is not complete.
+    package var nodesThatMayStop: [Int32] = []
     /// False if the nodes did not report their own problems, so that there may be more than are listed.
     package var isComplete: Bool
     /// What was not checked; nil if the report is complete.
@@ -131,6 +133,7 @@ package struct ClusterReport: Encodable, Equatable {
         }
         self.nodes = nodes.values.sorted { $0.id < $1.id }
         unknownNodes = unknown.sorted()
+        nodesThatMayStop = self.nodes.map(\.id).filter { refusal(toStop: $0) == nil }
     }
 }
 
@@ -184,7 +187,14 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
+        if isComplete, !isWell { lines.append(maintenanceLine) }
         return lines + TextLayout.problems(problems.map { ("\($0.text) [\($0.kind)]", $0.remedy) }, note: note)
+    }
+
+    private var maintenanceLine: String {
+        if nodesThatMayStop.isEmpty { return "no node may be stopped now" }
+        return nodesThatMayStop.count == nodes.count
+            ? "any one node may be stopped now" : "only node \(nodesThatMayStop.abridged) may be stopped now"
     }
 
     /// Names the nodes whose old release keeps the cluster from raising its feature level.
@@ -239,9 +249,26 @@ extension ClusterReport {
 }
 
 extension ClusterReport {
-    /// The disk problems of the other nodes, which make it unsafe to stop this one.
+    /// Why the node must not be stopped now; nil if it may.
+    /// - Parameter node: nil asks for every node.
+    package func refusal(toStop node: Int32?) -> String? {
+        guard isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
+        let listed = nodes.map(\.id)
+        if let node, !listed.contains(node) { return "the cluster does not list node \(node)" }
+        for id in listed where node == nil || id == node {
+            // The Helm chart's check-health.sh matches the first words.
+            if let reason = reasonsNotToStop(id).first { return "do not stop node \(id): \(reason)" }
+        }
+        return listed.count < 3 ? "the cluster has fewer than three nodes, so stopping one causes an outage" : nil
+    }
+
+    /// The problems that make it unsafe to stop the node.
     package func reasonsNotToStop(_ node: Int32) -> [String] {
-        problems.filter { $0.kind.isDiskProblem && $0.node?.rawValue != node }.map { $0.text.plain() }
+        let id = NodeID(node)
+        // The replicas of a broken node fall behind, and stopping it may be the remedy. A resumed upgrade restarts such a node too.
+        let isBroken = problems.contains { $0.mayStop == .affectedNode && $0.culprits == [id] }
+        let others = problems.filter { !(isBroken && $0.kind == .underReplicated && $0.culprits.allSatisfy { $0 == id }) }
+        return others.filter { $0.forbidsStopping(id) }.map { $0.text.plain() }
     }
 }
 
