@@ -2,14 +2,23 @@ import CChecksums
 
 /// Tunes the C library's allocator.
 package enum MemoryTuning {
+    static let arenas = ArenaHandles()
+    /// Blocks of this size and more are rare, so they are mapped and unmapped individually.
+    private static let mappedBytesMin = 4 << 20
+
     /// Call once, at the start of the process. The allocator then reuses network buffers of 64 KiB and more instead of returning them to
     /// the kernel each time, which cuts the cost of large frames to a third.
     package static func apply() {
-        // Blocks of 4 MiB and more are rare, so they are mapped and unmapped individually. The C library ignores settings that it does not
-        // support, and correctness does not depend on them.
-        _ = martlet_tune_malloc(32 << 20, 64 << 20, 4 << 20)
+        // The C library ignores settings that it does not support, and correctness does not depend on them.
+        _ = martlet_tune_malloc(32 << 20, 64 << 20, mappedBytesMin)
     }
 
     /// Returns free memory to the kernel, for example after startup, which reads the whole journal and keeps little. Takes milliseconds.
-    package static func giveBack() { martlet_trim_malloc() }
+    package static func giveBack() {
+        // With the usual settings, the arena of each thread would keep up to 64 MiB.
+        _ = martlet_tune_malloc(0, 0, mappedBytesMin)
+        arenas.shrinkArenas()
+        apply()
+        martlet_trim_malloc()
+    }
 }

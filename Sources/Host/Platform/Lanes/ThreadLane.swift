@@ -37,6 +37,8 @@ package final class ThreadLane: Lane {
 
         func run() {
             nameThread()
+            MemoryTuning.arenas.addCurrentThread()
+            defer { MemoryTuning.arenas.removeCurrentThread() }
             while let jobs = queue.waitForJobs() {
                 for job in jobs { job() }
             }
