@@ -20,6 +20,7 @@ struct ConnectionAcceptor: Sendable {
 
     /// Call it on the channel's loop. The channel is closed if it throws.
     func accept(_ channel: PooledChannel) throws {
+        channel.allowHalfClosure(true)
         let peer = channel.remoteAddress
         guard let proxies = configuration.trustedProxies else { return try serve(channel, of: peer) }
         let peerBytes = peer?.ipAddress.flatMap { IPAddress($0) }?.bytes
@@ -50,12 +51,13 @@ struct ConnectionAcceptor: Sendable {
     private func serve(_ channel: PooledChannel, of client: SocketAddress?) throws {
         let address = client?.ipAddress ?? "unknown"
         try admit(channel, of: address)
-        channel.closeFuture.whenComplete { _ in registry.release(address, on: configuration.limit) }
+        let slot = ConnectionSlot { registry.release(address, on: configuration.limit) }
+        channel.closeFuture.assumeIsolated().whenComplete { _ in slot.socketClosed() }
         let connections = coreConnections(of: channel)
         func handler(_ principal: Principal) -> ConnectionHandler {
             ConnectionHandler(
                 connections: connections, remote: Self.name(of: client), listener: configuration.name, principal: principal,
-                clock: environment.clock, cores: cores)
+                slot: slot, clock: environment.clock, cores: cores)
         }
         guard let security = configuration.security else { return try channel.pipeline.syncOperations.addHandler(handler(.anonymous)) }
         var isSecured = false

@@ -11,28 +11,37 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
 
+    /// How a client has ended its requests.
+    private enum InputEnd { case endOfStream, closeNotify }
+
     private static let countedBytesMin = 16 << 10
 
     private let connections: CoreConnections
     private let remote: String
     private let listener: ListenerName
     private let principal: Principal
+    private let slot: ConnectionSlot
     private let clock: any Environment.Clock
     private let cores: EventLoopCores
     private var context: ChannelHandlerContext?
     private var connection: Connection?
+    private var inputEnd: InputEnd?
+    private var linger: Scheduled<Void>?
 
     init(
-        connections: CoreConnections, remote: String, listener: ListenerName, principal: Principal, clock: any Environment.Clock,
-        cores: EventLoopCores
+        connections: CoreConnections, remote: String, listener: ListenerName, principal: Principal, slot: ConnectionSlot,
+        clock: any Environment.Clock, cores: EventLoopCores
     ) {
         self.connections = connections
         self.remote = remote
         self.listener = listener
         self.principal = principal
+        self.slot = slot
         self.clock = clock
         self.cores = cores
     }
+
+    private var channel: PooledChannel? { context?.channel as? PooledChannel }
 
     // MARK: The socket
 
@@ -42,9 +51,8 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        connection?.closedByPeer()
+        socketClosed()
         self.context = nil
-        connection = nil
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -66,30 +74,48 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if let room = event as? OutputRoom { connection?.writabilityChanged(room.isThere) }
+        if let room = event as? OutputRoom {
+            connection?.writabilityChanged(room.isThere)
+        } else if let hangUp = event as? PooledChannel.HangUp {
+            connection?.peerHungUp(unreachable: hangUp.failure.map { Self.text(of: $0).map { .transport($0) } ?? .peer })
+        } else if case .inputClosed? = event as? ChannelEvent, inputEnd == nil {
+            inputEnd = channel?.isInputClosed == true ? .endOfStream : .closeNotify
+            connection?.receivedEnd(at: clock.now)
+        }
         context.fireUserInboundEventTriggered(event)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        connection?.closedByPeer()
-        connection = nil
+        socketClosed()
         context.fireChannelInactive()
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        connection?.closedByPeer(broken: NetworkErrorText.isDisconnect(error) ? nil : "\(error)")
-        connection = nil
-        context.close(promise: nil)
+        socketClosed(broken: Self.text(of: error))
+        closeChannel()
+    }
+
+    /// Nil if the client has closed the connection.
+    private static func text(of error: any Error) -> String? { NetworkErrorText.isDisconnect(error) ? nil : "\(error)" }
+
+    /// A connection that still has work to do stays open, and calls ``close(afterSending:)`` later.
+    private func socketClosed(broken text: String? = nil) {
+        guard let connection = connection.take() else { return }
+        connection.closedByPeer(broken: text)
+        if !connection.isOpen { slot.connectionEnded() }
     }
 
     private func open() {
+        slot.connectionOpened()
         connection = connections.open(remote: remote, listener: listener, principal: principal, output: self, at: clock.now)
+        // The event has passed during the PROXY protocol header or the TLS handshake.
+        if channel?.hasPeerEnded == true { connection?.peerHungUp(unreachable: nil) }
     }
 
     // MARK: ConnectionOutput
 
     /// With TLS this is read after the handshake. A session ticket sent after the client's Finished would make an old connection look new.
-    var timeSinceLastSend: Duration { (context?.channel as? PooledChannel)?.socket.timeSinceLastSend ?? .zero }
+    var timeSinceLastSend: Duration { channel?.socket.timeSinceLastSend ?? .zero }
 
     func write(_ piece: WirePiece) {
         guard let context else { return }
@@ -122,18 +148,31 @@ final class ConnectionHandler: ChannelInboundHandler, ConnectionOutput {
 
     func close(afterSending: Bool) {
         connection = nil
+        slot.connectionEnded()
         guard let context else { return }
-        guard afterSending else { return context.close(promise: nil) }
-        let channel = context.channel
+        guard afterSending else { return closeChannel() }
         // An empty write completes after all earlier writes. Close when it does, or after `lingerMax` if the client does not read.
         let sent = context.eventLoop.makePromise(of: Void.self)
-        let patience = context.eventLoop.scheduleTask(in: .nanoseconds(connections.limits.lingerMax.nanosecondsSaturating)) {
-            channel.close(promise: nil)
-        }
-        sent.futureResult.whenComplete { _ in
-            patience.cancel()
-            channel.close(promise: nil)
-        }
+        startLingering(context)
+        sent.futureResult.assumeIsolated().whenComplete { _ in self.closeChannel() }
         context.writeAndFlush(wrapOutboundOut(.byteBuffer(ByteBuffer())), promise: sent)
+    }
+
+    /// A client that has half-closed the connection gets all of its responses, as long as it keeps reading them.
+    private func startLingering(_ context: ChannelHandlerContext) {
+        let lingerMax = connections.limits.lingerMax
+        linger = context.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(lingerMax.nanosecondsSaturating)) {
+            guard let context = self.context, self.inputEnd != nil, self.timeSinceLastSend < lingerMax else { return self.closeChannel() }
+            self.startLingering(context)
+        }
+    }
+
+    private func closeChannel() {
+        linger.take()?.cancel()
+        guard let channel else { return }
+        // TLS would wait for a close_notify alert that cannot arrive.
+        guard !channel.hasPeerEnded || inputEnd == .closeNotify else { return channel.closeSocket() }
+        channel.allowHalfClosure(false)
+        context?.close(promise: nil)
     }
 }

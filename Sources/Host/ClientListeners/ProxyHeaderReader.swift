@@ -53,6 +53,11 @@ final class ProxyHeaderReader: ChannelInboundHandler, RemovableChannelHandler {
         context.pipeline.syncOperations.removeHandler(context: context, promise: nil)
     }
 
+    /// The peer has closed its side before the header was complete.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case .inputClosed? = event as? ChannelEvent { context.close(promise: nil) } else { context.fireUserInboundEventTriggered(event) }
+    }
+
     /// The socket broke. Health checks often end with a reset.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 

@@ -77,9 +77,9 @@ package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether responses already written are sent before the socket closes.
     var sendsPendingResponses: Bool {
         switch self {
-        case .shutdown, .server, .oversizedRequest, .awaitingRecovery, .authentication: true
+        case .peer, .shutdown, .server, .oversizedRequest, .awaitingRecovery, .authentication: true
         case .slowFrame, .noFrameMemory: false
-        case .peer, .transport, .idle, .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion: false
+        case .transport, .idle, .stalledFrame, .frameLength, .malformedHeader, .unservedApi, .unservedVersion: false
         }
     }
 

@@ -8,16 +8,6 @@ package import NIOCore
 /// any order, but are sent in request order. At a limit of `ConnectionLimits` the connection stops reading and starting requests, and it
 /// resumes at half of that limit. So a client that does not read its responses uses bounded memory and delays no other connection.
 package final class Connection {
-    private enum State {
-        /// Each request starts as soon as it is complete.
-        case serving
-        /// A limit is reached. Received bytes wait, and no request starts.
-        case paused
-        /// No further request starts. The connection closes for this reason after its last response.
-        case finishing(CloseReason)
-        case closed
-    }
-
     package let id: ConnectionID
     /// The client's address, for logs and DescribeGroups.
     package let remote: String
@@ -44,8 +34,6 @@ package final class Connection {
     var rates = RequestRates()
     /// Set once the client has sent a request that counts even if it then closes the connection, such as a Produce with acks=0.
     var servesAfterClose = false
-    /// The client has closed the connection during a pause, and its buffered requests are still being served.
-    private var isDraining = false
 
     let coreConnections: CoreConnections
     /// The queues of ``coreConnections`` that hold this connection.
@@ -53,9 +41,9 @@ package final class Connection {
     /// The position in ``CoreConnections/all``.
     var index = 0
 
-    private var state = State.serving
+    private var state = ConnectionState.serving
     private let output: BufferedOutput
-    private var splitter = FrameSplitter()
+    private var input = RequestStream()
     private var responses = ResponseQueue()
     private(set) var memory: ConnectionMemory
     let openedAt: Instant
@@ -85,15 +73,8 @@ package final class Connection {
     /// False once either side has closed the connection. Later responses are dropped.
     package var isOpen: Bool { if case .closed = state { false } else { true } }
 
-    private var isPaused: Bool { if case .paused = state { true } else { false } }
-
-    /// Whether further requests will start, now or after a pause.
-    private var acceptsRequests: Bool {
-        switch state {
-        case .serving, .paused: true
-        case .finishing, .closed: false
-        }
-    }
+    /// False once the client has hung up. It may have repeated its requests elsewhere, so they must not be retried.
+    package var isAwaited: Bool { isOpen && !input.hasHungUp }
 
     /// Determines which client is charged for memory, and forgets the permissions and quotas of the previous principal.
     func identifyClient() {
@@ -122,24 +103,48 @@ package final class Connection {
 
     /// Accepts any fragment of the byte stream. The requests that it completes start before this returns, as far as the limits allow.
     package func received(_ bytes: ByteBuffer, at now: Instant) {
-        guard acceptsRequests else { return }
+        guard state.acceptsRequests else { return }
         lastReceived = now
         counters.bytesIn &+= UInt64(bytes.readableBytes)
         if !isForwarded { coreConnections.traffic.bytesIn &+= UInt64(bytes.readableBytes) }
-        splitter.append(bytes)
+        input.append(bytes)
         // While paused, only buffer the bytes. They are split into requests on resuming.
-        guard !isPaused else { return holdLateRead(bytes.readableBytes) }
+        guard !state.isPaused else { return holdLateRead(bytes.readableBytes) }
         guard authentication.isPending else { return serveFrames(at: now) }
         // Bytes that wait in the queue of unauthenticated connections are not charged yet, so they must stay few.
         if queues.contains(.unauthenticated) { output.setReading(false) } else { coreConnections.serveUnauthenticatedSoon(self) }
     }
 
-    /// The client closed the connection, or a network error broke it. `text` describes the error.
+    /// The client will send nothing more, but bytes may still be in the socket. They are read within the usual limits.
+    /// - Parameter unreachable: why no response can be sent; nil if the client may have half-closed the connection.
+    package func peerHungUp(unreachable: CloseReason?) {
+        guard isOpen else { return }
+        input.noteHangUp(unreachable: unreachable)
+        if !state.isServing { coreConnections.flushSoon(self) }
+    }
+
+    /// The last byte has been received. The connection serves all complete requests, and closes after the last response.
+    package func receivedEnd(at now: Instant) {
+        // A coordinator must learn at once that its member has stopped waiting, and it learns that from the closed connection.
+        let looksClosed = input.looksClosed(after: now - lastReceived, isLibrary: clientSoftware != nil)
+        if looksClosed, input.awaitsGroup(in: responses) { close(.peer) } else { endInput() }
+    }
+
+    /// The socket has closed, or a network error has broken it. `text` describes the error.
     package func closedByPeer(broken text: String? = nil) {
         guard isOpen else { return }
-        guard isPaused, servesAfterClose else { return ended(text.map { .transport($0) } ?? .peer) }
-        (isDraining, output.isWritable) = (true, true)
-        resumeIfRelieved()
+        let reason: CloseReason = text.map { .transport($0) } ?? .peer
+        let hasWork = input.mayHoldRequest || responses.count > 0 && !input.awaitsGroup(in: responses)
+        guard servesAfterClose, hasWork else { return ended(reason) }
+        input.noteHangUp(unreachable: reason)
+        writabilityChanged(true)
+        endInput()
+    }
+
+    private func endInput() {
+        input.noteEnd()
+        if !input.mayHoldRequest { finish(input.unreachable ?? .peer) }
+        if isOpen { coreConnections.flushSoon(self) }
     }
 
     /// Called when the socket stops or resumes accepting bytes. See ``ConnectionOutput/write(_:)``.
@@ -187,10 +192,10 @@ package final class Connection {
 
     /// Starts no further request, and closes the connection once all that were started are answered.
     package func finish(_ reason: CloseReason) {
-        guard acceptsRequests else { return }
+        guard state.acceptsRequests else { return }
         state = .finishing(reason)
         output.setReading(false)
-        splitter.clear()
+        input.clear()
         memory.releaseFrame()
         if responses.count == 0 { close(reason) }
     }
@@ -198,12 +203,18 @@ package final class Connection {
     /// Sends the written responses, and turns reading from the socket on or off. The core calls this at the end of a turn, so pausing and
     /// resuming within one turn costs no system call.
     package func flush() {
+        if input.hasHungUp, isOpen, !state.isServing { stopWaiting() }
         guard isOpen else { return }
         output.flush()
         // A flush may close the connection, or make room.
-        guard acceptsRequests else { return }
-        if isPaused, output.isReading { coreConnections.traffic.throttled += 1 }
-        output.setReading(!isPaused)
+        guard state.acceptsRequests else { return }
+        if state.isPaused, output.isReading { coreConnections.traffic.throttled += 1 }
+        output.setReading(!state.isPaused)
+    }
+
+    /// A client that has hung up may be gone, so its connection must not stay for the length of a long poll.
+    private func stopWaiting() {
+        if let reason = input.unreachable, !servesAfterClose { close(reason) } else { coreConnections.server.endWaits(of: self) }
     }
 }
 
@@ -214,19 +225,23 @@ extension Connection {
     private func serveFrames(at now: Instant) {
         let limits = coreConnections.limits
         rates.beginBurst()
-        while acceptsRequests {
-            guard hasRoom, !rates.isBurstOver else { return pause() }
+        var isShareSpent = false
+        while state.acceptsRequests {
+            if input.hasEnded, !input.mayHoldRequest { return endInput() }
+            guard hasRoom, !rates.isBurstOver, !isShareSpent else { return pause() }
             let frameBytesMax = authentication.login?.frameBytesMax(limits) ?? limits.frameBytesMax
-            switch splitter.next(frameBytesMax: frameBytesMax, trustsLength: false) {
+            switch input.next(frameBytesMax: frameBytesMax) {
             case .needsBytes:
-                if isDraining { return close(.peer) }
-                memory.holdFrame(received: splitter.bytesReceived, of: splitter.bytesBegun)
+                if input.hasEnded { return endInput() }
+                memory.holdFrame(received: input.partialFrame.received, of: input.partialFrame.length)
                 if memory.isFarOverShare { close(.noFrameMemory) } else if !memory.hasRoom { pause() }
                 return
             case .invalidLength(let length): return close(.frameLength(length))
             case .frame(let frame):
                 memory.take(frame.readableBytes)
                 serve(frame, bytes: frame.readableBytes, at: now)
+                coreConnections.turnBudget.charge()
+                isShareSpent = coreConnections.turnBudget.isSpent && input.mayHoldRequest
             }
         }
     }
@@ -240,6 +255,7 @@ extension Connection {
             let head = try RequestHead(frame, for: coreConnections.server, known: &clientID)
             counters.requests &+= 1
             let slot = responses.open(bytes: bytes)
+            input.noteRequest(head.apiKey, in: slot)
             if !head.isServed, authentication.login?.hasExpired(at: now) ?? false {
                 return close(.server("the client's SASL session had ended"))
             }
@@ -298,23 +314,19 @@ extension Connection {
 
     /// Whether another request may be started.
     private var hasRoom: Bool {
-        let limits = coreConnections.limits
-        return !isThrottled && !authentication.isVerifying && output.isWritable && responses.count < limits.requestsInFlightMax
-            && responses.requestBytes < limits.requestBytesInFlightMax && responses.heldBytes < limits.answerBytesMax
+        !isThrottled && !authentication.isVerifying && output.isWritable && responses.hasRoom(coreConnections.limits)
             && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty && memory.hasRoom
     }
 
     /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
     private var isRelieved: Bool {
-        let limits = coreConnections.limits
-        return !isThrottled && !authentication.isVerifying && output.isWritable && responses.count <= limits.requestsInFlightMax / 2
-            && responses.requestBytes <= limits.requestBytesInFlightMax / 2 && responses.heldBytes <= limits.answerBytesMax / 2
+        !isThrottled && !authentication.isVerifying && output.isWritable && responses.isRelieved(coreConnections.limits)
             && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty
     }
 
     /// Serves what an unauthenticated client has sent. See ``CoreConnections/serveUnauthenticatedSoon(_:)``.
     func serveUnauthenticated(at now: Instant) {
-        if case .serving = state { serveFrames(at: now) }
+        if state.isServing { serveFrames(at: now) }
         if !output.isReading { coreConnections.flushSoon(self) }
     }
 
@@ -332,7 +344,7 @@ extension Connection {
     }
 
     func resumeIfRelieved() {
-        guard isPaused else { return }
+        guard state.isPaused else { return }
         if !memory.isRelieved() {
             // Other cores take and release memory at any time. Register first and look again, so that no release is missed.
             coreConnections.resumeAfterRelief(self)
@@ -343,11 +355,11 @@ extension Connection {
 
     /// Resumes a paused connection if there still is room. Only the core calls this, never the code that writes a response.
     func resume(at now: Instant) {
-        guard isPaused else { return }
+        guard state.isPaused else { return }
         guard isRelieved, memory.isRelieved() else { return resumeIfRelieved() }
         state = .serving
         // The time during which the node did not read does not count as a stall of the client.
-        if splitter.isMidFrame { lastReceived = now }
+        if input.isMidFrame { lastReceived = now }
         serveFrames(at: now)
         coreConnections.flushSoon(self)
     }
@@ -358,10 +370,11 @@ extension Connection {
         if memory.isQueueMoving() { lastReceived = now }
         let quiet = now - lastReceived
         // A pause by the node is not a stall, unless the client caused it by not reading its responses.
-        if splitter.isMidFrame, !isPaused || !output.isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
+        if input.isMidFrame, !state.isPaused || !output.isWritable, quiet > limits.stalledFrameMax { return close(.stalledFrame) }
         if memory.waitsForFrameMemory, quiet > limits.stalledFrameMax { return close(.noFrameMemory) }
-        if memory.inspectFrame(isClientsTurn: !isPaused || !output.isWritable) { return close(.slowFrame) }
+        if memory.inspectFrame(isClientsTurn: !state.isPaused || !output.isWritable) { return close(.slowFrame) }
         if authentication.isPending, now - openedAt > limits.handshakeMax { return close(.authenticationTimeout) }
+        if input.hasHungUp, input.awaitsGroup(in: responses), quiet > limits.lingerMax { return close(.peer) }
         if responses.count == 0 {
             if let idleMax = limits.idleMax, quiet > idleMax, !isForwarded, !quotas.isThrottled { return close(.idle) }
             responses.trim()
@@ -376,7 +389,7 @@ extension Connection {
         memory.releaseAll()
         responses.clear()
         countResponses()
-        splitter.clear()
+        input.clear()
         output.discard()
         coreConnections.ended(self, reason)
     }

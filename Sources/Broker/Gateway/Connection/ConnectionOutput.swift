@@ -2,7 +2,8 @@ package import KafkaProtocol
 
 /// The sending side of a connection: a real socket or a simulated one. Confined to the connection's core.
 ///
-/// Events in the other direction are calls on ``Connection``: `received`, `closedByPeer`, `writabilityChanged`.
+/// Events in the other direction are calls on ``Connection``: `received`, `peerHungUp`, `receivedEnd`, `closedByPeer` and
+/// `writabilityChanged`.
 package protocol ConnectionOutput: AnyObject {
     /// How long ago this node last sent the client anything, its part of the TCP handshake included.
     var timeSinceLastSend: Duration { get }

@@ -33,7 +33,7 @@ package final class CoreConnections {
     private var nextSerial: UInt64 = 0
 
     private var awaitingFlush: [Connection] = []
-    private var awaitingResume: [Connection] = []
+    private var awaitingResume: Deque<Connection> = []
     private var awaitingBudget: [Connection] = []
     /// The value of ``NodeBudget/wakes`` when `awaitingBudget` was last checked.
     private var budgetWakes = 0
@@ -41,6 +41,7 @@ package final class CoreConnections {
     /// Unauthenticated connections served in the current interval.
     private var unauthenticatedServed = 0
     private var unauthenticatedIntervalEnd = Instant.origin
+    var turnBudget = TurnBudget()
     private var phase = Phase.idle
     private var nextInspection = Instant.distantFuture
     private var drainReason: CloseReason?
@@ -128,7 +129,8 @@ package final class CoreConnections {
         if !awaitingBudget.isEmpty, budget.wakes != budgetWakes { resumeRelieved() }
         serveUnauthenticated(at: now)
         phase = .beforeFlushing
-        resumeAll(at: now)
+        resumeSome(at: now)
+        turnBudget.beginReading()
         flushAll()
         phase = .idle
         meter.turnEnds(at: now)
@@ -256,16 +258,20 @@ extension CoreConnections {
         }
     }
 
-    /// Makes one pass. A connection that pauses and can resume again waits for the next turn, so that one client cannot monopolize the
-    /// core.
-    private func resumeAll(at now: Instant) {
+    /// Makes at most one pass, within the ``TurnBudget``. A connection that pauses and can resume again waits after all others, so that one
+    /// client cannot monopolize the core.
+    private func resumeSome(at now: Instant) {
         guard !awaitingResume.isEmpty else { return }
-        var resuming: [Connection] = []
-        swap(&resuming, &awaitingResume)
-        for connection in resuming {
+        let count = min(awaitingResume.count, TurnBudget.requestsMax)
+        let end = environment.clock.now + TurnBudget.resumingMax
+        for _ in 0..<count {
+            let connection = awaitingResume.removeFirst()
             connection.queues.remove(.resume)
+            turnBudget.beginResuming(oneOf: count)
             connection.resume(at: now)
+            if environment.clock.now >= end { break }
         }
+        if !awaitingResume.isEmpty { environment.cores.wake(core: core) }
     }
 
     private func flushAll() {

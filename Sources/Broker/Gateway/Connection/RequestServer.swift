@@ -16,6 +16,10 @@ package protocol RequestServer: AnyObject {
     /// Called for a new connection, before its first request.
     func connectionOpened(_ connection: Connection)
 
+    /// Asks for early responses to the requests that wait for records or for a rebalance, because the client has hung up. It may be called
+    /// several times.
+    func endWaits(of connection: Connection)
+
     /// Called once when a connection has closed. Its pending requests need no response. ``CloseReason/peer`` means that the client closed
     /// it.
     func connectionClosed(_ connection: Connection, _ reason: CloseReason)

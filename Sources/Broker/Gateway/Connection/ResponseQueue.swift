@@ -26,6 +26,17 @@ struct ResponseQueue {
     /// The part of `heldBytes` that is in memory.
     private(set) var heldBytesInMemory = 0
 
+    /// Whether the connection's limits allow another request.
+    func hasRoom(_ limits: ConnectionLimits) -> Bool {
+        count < limits.requestsInFlightMax && requestBytes < limits.requestBytesInFlightMax && heldBytes < limits.answerBytesMax
+    }
+
+    /// Whether at most half of each limit is used.
+    func isRelieved(_ limits: ConnectionLimits) -> Bool {
+        count <= limits.requestsInFlightMax / 2 && requestBytes <= limits.requestBytesInFlightMax / 2
+            && heldBytes <= limits.answerBytesMax / 2
+    }
+
     /// Appends a slot for a request of `bytes` bytes.
     mutating func open(bytes: Int) -> ResponseSlot {
         if count == ring.count { grow() }

@@ -115,7 +115,7 @@ package final class CoordinatorClient: CorePart {
                 }
                 if let leader, leader != localNode.id { return done(result) }
                 let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
-                guard runtime.now < deadline, request?.connection.isOpen ?? true else { return done(result) }
+                guard runtime.now < deadline, request?.connection.isAwaited ?? true else { return done(result) }
                 var call = call
                 call.operation = call.again ?? call.operation
                 retry(call, number, for: request, until: deadline, done)
@@ -147,7 +147,7 @@ package final class CoordinatorClient: CorePart {
     ) {
         let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
         onTransaction(name, for: request, onFullDisk: onFullDisk, operation) { [unowned self] result in
-            guard case .success(.failure(.coordinatorLoadInProgress)) = result, runtime.now < deadline, request.connection.isOpen else {
+            guard case .success(.failure(.coordinatorLoadInProgress)) = result, runtime.now < deadline, request.connection.isAwaited else {
                 return done(result)
             }
             _ = runtime.setTimer(at: runtime.now + Self.electionRetry) { [weak self] in

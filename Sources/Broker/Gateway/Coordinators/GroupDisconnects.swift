@@ -102,6 +102,11 @@ final class GroupDisconnects {
             || proxyProtocolListeners.contains(connection.listener.rawValue.uppercased())
     }
 
+    /// A client that has half-closed its connection gets its response now.
+    func releaseHeldHeartbeat(on connection: Connection) {
+        if let held = connection.groupSession?.held.take() { releaseHeartbeat(of: held.member) }
+    }
+
     private func releaseHeartbeat(of member: GroupSession.Member) {
         coordinatorClient.notifyGroup(member.group) { groups, decision in
             groups.releaseHeartbeat(of: member.id, in: member.group, &decision)

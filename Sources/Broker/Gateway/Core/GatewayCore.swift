@@ -208,6 +208,12 @@ extension GatewayCore: RequestServer, RequestStarter {
         if !quotas.admit(connection) { connection.close(.server("the client's address exceeded its connection rate quota")) }
     }
 
+    package func endWaits(of connection: Connection) {
+        fetchWaits.endLongPolls(of: connection)
+        disconnects.releaseHeldHeartbeat(on: connection)
+        connection.forwarding?.releaseHeldHeartbeat()
+    }
+
     package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
         shareRequests.connectionClosed(connection.id)

@@ -127,6 +127,10 @@ final class DestinationQueues {
                     hasDropped = true
                     continue
                 }
+                guard queue.failingSince == nil || part.request.mayBeRetried else {
+                    abandoned.append(part)
+                    continue
+                }
                 queue.inFlight += 1
                 ready.append((part, queue, leader))
             }

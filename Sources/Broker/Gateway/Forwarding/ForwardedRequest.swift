@@ -14,6 +14,8 @@ enum AttemptResult {
 protocol AnyForwardedRequest: AnyObject {
     /// False once nobody needs the request to be served, or its client may have repeated it through another node.
     var isWanted: Bool { get }
+    /// False once its client has hung up. A retry could then overtake what the client has since sent through another node.
+    var mayBeRetried: Bool { get }
     var patience: Duration? { get }
     /// The request, if it is a Produce request whose client learns of failures.
     var acknowledgedProduce: Request? { get }
@@ -46,6 +48,8 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
     }
 
     var isWanted: Bool { plan.outlivesConnection || request.connection.isOpen && !session.wasPaused }
+
+    var mayBeRetried: Bool { plan.outlivesConnection || request.connection.isAwaited }
 
     var patience: Duration? { plan.patience }
 

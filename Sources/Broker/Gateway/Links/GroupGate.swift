@@ -44,7 +44,7 @@ final class GroupGate {
         let links = links(holding: group, in: mirrored)
         // A commit must not overtake one that still waits.
         guard !links.isEmpty || (held[group] != nil && !mirrored.isEmpty) else { return resume(true) }
-        hold(Held(links: links, moves: moves) { resume($0 && request.connection.isOpen) }, of: group)
+        hold(Held(links: links, moves: moves) { resume($0 && request.connection.isAwaited) }, of: group)
     }
 
     /// Whether a share group must not get records of the topic yet. If so, this begins the group's move.

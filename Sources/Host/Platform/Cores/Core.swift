@@ -12,6 +12,8 @@ final class Core: Sendable {
     private let isStopped = Atomic<Bool>(false)
     /// Sockets read since the last turn.
     private let reads = Atomic<Int>(0)
+    /// When the first of them was read, in nanoseconds.
+    private let firstRead = Atomic<Int64>(0)
     private let confined: NIOLoopBoundBox<Confined>
 
     private struct Confined {
@@ -57,11 +59,15 @@ final class Core: Sendable {
 
     /// Reading a socket and handling its input takes about 20 us, so this many take about half a millisecond.
     private static let readsMax = 32
+    /// Fewer reads take this long if their requests are expensive.
+    private static let readNanosecondsMax: Int64 = 5_000_000
 
     /// Counts a socket read. Call it on the loop. A turn normally runs after all readable sockets have been read. If there are many, as
     /// when a thousand members join at once, extra turns run in between, so that the first clients need not wait for all the others.
     func hasRead() {
-        if reads.wrappingAdd(1, ordering: .relaxed).newValue >= Self.readsMax { turn() }
+        let (count, now) = (reads.wrappingAdd(1, ordering: .relaxed).newValue, clock.now.nanoseconds)
+        if count == 1 { firstRead.store(now, ordering: .relaxed) }
+        if count >= Self.readsMax || now - firstRead.load(ordering: .relaxed) >= Self.readNanosecondsMax { turn() }
     }
 
     private func turn() {

@@ -11,6 +11,10 @@ struct SocketEvent {
     var isWritable: Bool
     /// The other end has closed or reset the connection.
     var hasEnded: Bool
+    /// The connection was reset or has timed out, so nothing can be sent any more.
+    var isBroken = false
+    /// The other end has sent a byte of TCP's urgent data.
+    var isUrgent = false
 }
 
 /// Waits for the sockets of all loops, for one deadline, and for wake-ups. Thread-safe.
@@ -40,7 +44,7 @@ final class Poller: Sendable {
 
     /// Reports the socket's events until it is closed, beginning with its current state.
     func watch(_ descriptor: Int32, as socket: UInt64, of loop: Int) throws(IOError) {
-        let events = EPOLLIN.rawValue | EPOLLOUT.rawValue | EPOLLRDHUP.rawValue
+        let events = EPOLLIN.rawValue | EPOLLOUT.rawValue | EPOLLRDHUP.rawValue | EPOLLPRI.rawValue
         for epoll in loop == urgentLoop ? [epoll, urgentEpoll] : [epoll] {
             guard add(descriptor, to: epoll, events: events, key: UInt64(loop) << Self.socketBits | socket) == 0 else {
                 throw IOError(errnoCode: errno, reason: "epoll_ctl")
@@ -75,7 +79,8 @@ final class Poller: Sendable {
                 let event = SocketEvent(
                     socket: key & (1 << Self.socketBits - 1), isReadable: flags & EPOLLIN.rawValue != 0,
                     isWritable: flags & EPOLLOUT.rawValue != 0,
-                    hasEnded: flags & (EPOLLRDHUP.rawValue | EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0)
+                    hasEnded: flags & (EPOLLRDHUP.rawValue | EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0,
+                    isBroken: flags & (EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0, isUrgent: flags & EPOLLPRI.rawValue != 0)
                 found.append((Int(key >> Self.socketBits), event))
             }
             return Int(count)

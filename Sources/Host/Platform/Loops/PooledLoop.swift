@@ -81,9 +81,7 @@ package final class PooledLoop: EventLoop {
     /// Closes all sockets, without waiting for their handlers.
     func closeChannels() {
         execute { [self] in
-            for channel in sockets.withLock({ Array($0.channels.values) }) {
-                channel.close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil)
-            }
+            for channel in sockets.withLock({ Array($0.channels.values) }) { channel.closeSocket() }
         }
     }
 

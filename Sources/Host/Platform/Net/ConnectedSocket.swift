@@ -33,6 +33,19 @@ package final class ConnectedSocket: Sendable {
         return getsockopt(descriptor, Int32(IPPROTO_TCP), TCP_INFO, &info, &size) == 0 ? .milliseconds(info.tcpi_last_data_sent) : .zero
     }
 
+    /// Whether the kernel holds received bytes.
+    var hasUnreadBytes: Bool {
+        var count: Int32 = 0
+        return ioctl(descriptor, UInt(FIONREAD), &count) == 0 && count > 0
+    }
+
+    /// The error that has broken the connection. Nil if there is none, or if a read or a write has returned it already.
+    func takeError() -> IOError? {
+        var (code, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        guard getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &code, &size) == 0, code != 0 else { return nil }
+        return IOError(errnoCode: code, reason: "socket")
+    }
+
     func close() {
         let descriptor = number.exchange(-1, ordering: .relaxed)
         if descriptor >= 0 { Glibc.close(descriptor) }

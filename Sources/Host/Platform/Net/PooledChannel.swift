@@ -6,7 +6,10 @@ import Synchronization
 
 /// A NIO channel for a connected socket on a ``PooledLoop``. NIO's own channels cannot change their thread.
 ///
-/// It behaves like NIO's socket channel without half-closure. Its only option is `autoRead`.
+/// It behaves like NIO's socket channel. Its options are `autoRead` and `allowRemoteHalfClosure`. With the latter there is one difference.
+/// When the other end hangs up, NIO reads all remaining bytes at once. This channel reports a ``HangUp``, and leaves the bytes in the
+/// kernel until the pipeline asks for them.
+///
 /// Its variables are confined to its loop, which is why it is `Sendable` without a lock.
 package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     package struct Buffers: Sendable {
@@ -17,6 +20,12 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         ///   - readBytesMin: the read buffer of a socket that gets small messages. A busy one has four of 256 KiB.
         ///   - unsentBytesMax: above this the channel is not writable, until half of it is left.
         package init(readBytesMin: Int, unsentBytesMax: Int) { (self.readBytesMin, self.unsentBytesMax) = (readBytesMin, unsentBytesMax) }
+    }
+
+    /// A user event: the other end will send nothing more. Bytes that it has sent may still follow.
+    package struct HangUp {
+        /// Nil if the other end may still receive. Otherwise all writes fail, and the channel closes after its last read.
+        package let failure: (any Error)?
     }
 
     // After this many system calls or bytes, the loop's other sockets and tasks get their turn.
@@ -40,8 +49,17 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     private var wantsBytes = false
     /// Whether the kernel may have bytes. It does not report them again.
     private var mayHaveBytes = false
-    private var hasPeerEnded = false
+    /// Linux ends a read at TCP's urgent mark, although more bytes may be waiting.
+    private var hasHadUrgentData = false
     private var isReadScheduled = false
+
+    private var allowsHalfClosure = false
+    /// Whether the other end has closed or reset the connection. Its last bytes may still be unread.
+    package private(set) var hasPeerEnded = false
+    /// Whether a half-closed socket has been read to its end.
+    package private(set) var isInputClosed = false
+    /// What has broken a connection whose last bytes are still being read.
+    private var breakage: (any Error)?
 
     private var writes = SocketWrites()
     private var isSending = false
@@ -82,7 +100,8 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
 
     func handle(_ event: SocketEvent) {
         if event.isReadable || event.hasEnded { mayHaveBytes = true }
-        if event.hasEnded { hasPeerEnded = true }
+        if event.isUrgent { hasHadUrgentData = true }
+        if event.hasEnded { notePeerEnded(failure: event.isBroken && allowsHalfClosure ? socket.takeError() : nil) }
         if event.isWritable, isKernelBufferFull {
             isKernelBufferFull = false
             send()
@@ -100,6 +119,22 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         close0(error: error, mode: .all, promise: nil)
     }
 
+    /// Closes the socket without asking the handlers. A TLS handler would wait for the other end to confirm the close.
+    package func closeSocket() { close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil) }
+
+    private func notePeerEnded(failure: (any Error)?) {
+        let isNews = breakage == nil && (failure != nil || !hasPeerEnded)
+        hasPeerEnded = true
+        guard isNews, allowsHalfClosure, isActive else { return }
+        if let failure {
+            guard !isInputClosed else { return fail(failure) }
+            breakage = failure
+            for unsent in writes.removeAll() { unsent.fail(failure) }
+            if isActive, !isWritable { setWritable(true) }
+        }
+        if isActive { pipeline.syncOperations.fireUserInboundEventTriggered(HangUp(failure: failure)) }
+    }
+
     // MARK: Reading
 
     package func read0() {
@@ -107,8 +142,12 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         scheduleRead()
     }
 
-    /// A connection that the other end has closed is read to its end even if the pipeline has paused, so that it is released.
-    private var canRead: Bool { isActive && mayHaveBytes && (wantsBytes || hasPeerEnded) }
+    /// A pipeline that has paused still learns of the end of the stream, so that the connection is released. With half-closure it does so
+    /// only once no byte precedes the end.
+    private var canRead: Bool {
+        guard isActive, mayHaveBytes, !isInputClosed else { return false }
+        return wantsBytes || hasPeerEnded && !(allowsHalfClosure && socket.hasUnreadBytes)
+    }
 
     private func scheduleRead() {
         guard canRead, !isReadScheduled else { return }
@@ -119,7 +158,7 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     private func receive() {
         if canRead, !isReadScheduled { readSome() }
         // All at once: a response that cannot be sent closes the channel, and would drop the remaining requests.
-        while hasPeerEnded, canRead { readSome() }
+        while hasPeerEnded, !allowsHalfClosure, canRead { readSome() }
     }
 
     private func readSome() {
@@ -138,12 +177,17 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         }
         // Before the error, because the TLS handler passes on its bytes only now.
         if isActive { pipeline.fireChannelReadComplete() }
-        if let failure {
-            if isActive, failure is IOError { pipeline.fireErrorCaught(failure) }
-            return close0(error: failure, mode: .all, promise: nil)
-        }
+        if let failure { return endInput(with: breakage ?? failure) }
         if isActive, autoRead, !wantsBytes { pipeline.read() }
         scheduleRead()
+    }
+
+    private func endInput(with error: any Error) {
+        guard isActive else { return }
+        guard !(error is IOError) else { return fail(error) }
+        guard allowsHalfClosure else { return close0(error: error, mode: .all, promise: nil) }
+        (hasPeerEnded, isInputClosed) = (true, true)
+        pipeline.syncOperations.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
     }
 
     private func readOnce() throws -> ByteBuffer? {
@@ -161,16 +205,17 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
             return nil
         }
         buffers.record(actualReadBytes: count)
-        // A short read has emptied the kernel's buffer, and later bytes cause a new event. An end that was reported already does not.
-        mayHaveBytes = buffer.writableBytes == 0 || hasPeerEnded
+        // A read is short for one of three reasons: the end of the stream, the urgent mark, or an empty socket. The first two have events.
+        // In the last case later bytes cause a new event, so the usual request needs no second system call.
+        mayHaveBytes = buffer.writableBytes == 0 || hasPeerEnded || hasHadUrgentData
         return buffer
     }
 
     // MARK: Writing
 
     package func write0(_ data: NIOAny, promise: EventLoopPromise<Void>?) {
-        guard socket.isOpen else {
-            promise?.fail(ChannelError.ioOnClosedChannel)
+        guard socket.isOpen, breakage == nil else {
+            promise?.fail(breakage ?? ChannelError.ioOnClosedChannel)
             return
         }
         writes.add(unwrapData(data, as: IOData.self), promise: promise)
@@ -210,9 +255,9 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     /// The other end may have sent requests or a TLS alert before it reset the connection.
     private func end(afterFailedSend error: any Error) {
         mayHaveBytes = true
-        if NetworkErrorText.isDisconnect(error) { hasPeerEnded = true }
+        if NetworkErrorText.isDisconnect(error) { notePeerEnded(failure: error) }
         receive()
-        if isActive { fail(error) }
+        if isActive, breakage == nil { fail(error) }
     }
 
     private func setWritable(_ value: Bool) {
@@ -246,18 +291,34 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         let channel: PooledChannel
 
         func setOption<Option: ChannelOption>(_ option: Option, value: Option.Value) throws {
-            guard option is ChannelOptions.Types.AutoReadOption, let reads = value as? Bool else { throw ChannelError.operationUnsupported }
-            guard reads != channel.autoRead else { return }
-            channel.autoRead = reads
-            if reads { channel.read0() } else { channel.wantsBytes = false }
+            switch (option, value as? Bool) {
+            case (is ChannelOptions.Types.AutoReadOption, let reads?): channel.setAutoRead(reads)
+            case (is ChannelOptions.Types.AllowRemoteHalfClosureOption, let allows?): channel.allowHalfClosure(allows)
+            default: throw ChannelError.operationUnsupported
+            }
         }
 
         func getOption<Option: ChannelOption>(_ option: Option) throws -> Option.Value {
-            guard option is ChannelOptions.Types.AutoReadOption, let value = channel.autoRead as? Option.Value else {
+            if option is ChannelOptions.Types.AutoReadOption, let value = channel.autoRead as? Option.Value { return value }
+            guard option is ChannelOptions.Types.AllowRemoteHalfClosureOption, let value = channel.allowsHalfClosure as? Option.Value else {
                 throw ChannelError.operationUnsupported
             }
             return value
         }
+    }
+
+    private func setAutoRead(_ reads: Bool) {
+        guard reads != autoRead else { return }
+        autoRead = reads
+        if reads { read0() } else { wantsBytes = false }
+    }
+
+    /// Once half-closure is turned off, an end of the stream that has arrived already closes the channel too.
+    package func allowHalfClosure(_ allows: Bool) {
+        allowsHalfClosure = allows
+        guard !allows, hasPeerEnded else { return }
+        (mayHaveBytes, isInputClosed) = (true, false)
+        scheduleRead()
     }
 
     package var syncOptions: (any NIOSynchronousChannelOptions)? { Options(channel: self) }

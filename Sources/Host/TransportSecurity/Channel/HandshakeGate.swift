@@ -17,6 +17,8 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
     private var timer: Scheduled<Void>?
     private var held: [ByteBuffer] = []
     private var isReadDue = false
+    /// Whether the peer has half-closed the connection after the held bytes.
+    private var isEndHeld = false
     private var hasBegun = false
     private var isDone = false
     /// Whether the gate has reported a failure. Later errors of the TLS handler are its consequences.
@@ -64,7 +66,12 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
             isReadDue = false
             context.read()
         }
-        if isDone { context.pipeline.syncOperations.removeHandler(context: context, promise: nil) }
+        if isEndHeld { passOnEnd(context) }
+        if isDone, self.context != nil { context.pipeline.syncOperations.removeHandler(context: context, promise: nil) }
+    }
+
+    private func passOnEnd(_ context: ChannelHandlerContext) {
+        if isDone { context.fireUserInboundEventTriggered(ChannelEvent.inputClosed) } else { context.close(promise: nil) }
     }
 
     private func fail(_ failure: HandshakeFailure) {
@@ -112,6 +119,12 @@ final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler, Handsh
     /// Pauses reading while bytes are queued.
     func read(context: ChannelHandlerContext) {
         if held.isEmpty { context.read() } else { isReadDue = true }
+    }
+
+    /// Only a channel that allows half-closure reports the end of its input. The held bytes may finish the handshake, and contain requests.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard case .inputClosed? = event as? ChannelEvent else { return context.fireUserInboundEventTriggered(event) }
+        if hasBegun, !held.isEmpty { isEndHeld = true } else { passOnEnd(context) }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {

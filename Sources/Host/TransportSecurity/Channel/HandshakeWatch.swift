@@ -35,6 +35,8 @@ final class HandshakeWatch: ChannelInboundHandler {
                 isDone = true
             } catch {
                 fail(error)
+                // No handler will serve this connection, so it must end as soon as the peer closes its side.
+                _ = context.channel.setOption(.allowRemoteHalfClosure, value: false)
                 context.close(promise: nil)
             }
         }

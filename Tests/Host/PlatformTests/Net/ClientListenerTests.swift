@@ -152,6 +152,9 @@ import Testing
         try await BlockingClient.onThread {
             let client = try BlockingClient(port: port)
             try client.send(BlockingClient.request(1))
+            // A member that closes directly after its heartbeat would be taken for a client that half-closes.
+            #expect(BlockingClient.wait { node.budget.bytesUsed > 0 })
+            usleep(50_000)
         }
         for _ in 0..<200 {
             if try await node.onEachCore({ $0.closed }) == [[.peer]] { break }

@@ -56,6 +56,11 @@ package final class FetchWaits {
         for fetch in fetches { fetch.endLongPoll() }
     }
 
+    /// Ends the long polls of a client that has hung up. A fetch that is still reading will not begin to wait.
+    func endLongPolls(of connection: Connection) {
+        for fetch in longPolls[connection.id] ?? [] { fetch.endLongPoll() }
+    }
+
     func endAllLongPolls() {
         for (_, fetches) in longPolls.sorted(by: { $0.key < $1.key }) { for fetch in fetches { fetch.endLongPoll() } }
     }

@@ -210,7 +210,7 @@ final class PendingFetch: LongPoll {
         let mustRespond =
             message.maxWaitMs <= 0
             || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax), awaited: leaderReads?.leaderless ?? [])
-            || handler.runtime.now >= deadline
+            || handler.runtime.now >= deadline || !request.connection.isAwaited
             || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
         if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
     }

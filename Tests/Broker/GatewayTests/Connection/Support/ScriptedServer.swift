@@ -7,6 +7,7 @@ import NIOCore
 final class ScriptedServer: RequestServer {
     var requests: [Request] = []
     var opened: [ConnectionID] = []
+    var waitsEnded: [ConnectionID] = []
     var closed: [(id: ConnectionID, reason: CloseReason)] = []
     var onServe: (Request) -> Void = { _ in }
     var served: [ApiKey: ClosedRange<Int16>] = [.produce: 0...13, .heartbeat: 0...4, .metadata: 1...13, .apiVersions: 0...4]
@@ -20,5 +21,6 @@ final class ScriptedServer: RequestServer {
 
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { served[apiKey] }
     func connectionOpened(_ connection: Connection) { opened.append(connection.id) }
+    func endWaits(of connection: Connection) { waitsEnded.append(connection.id) }
     func connectionClosed(_ connection: Connection, _ reason: CloseReason) { closed.append((connection.id, reason)) }
 }

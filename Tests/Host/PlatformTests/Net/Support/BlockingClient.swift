@@ -19,6 +19,8 @@ final class BlockingClient {
         var timeout = timeval(tv_sec: 10, tv_usec: 0)
         setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
         setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
+        var isOn: Int32 = 1
+        setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &isOn, socklen_t(MemoryLayout<Int32>.size))
         if var size = receiveBuffer { setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &size, socklen_t(MemoryLayout<Int32>.size)) }
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
@@ -54,6 +56,38 @@ final class BlockingClient {
         return sent
     }
 
+    func sendUrgentByte() throws {
+        guard Glibc.send(socket, "!", 1, Int32(MSG_OOB | MSG_NOSIGNAL)) == 1 else { throw Failure(operation: "send", code: errno) }
+    }
+
+    func halfClose() throws {
+        guard shutdown(socket, Int32(SHUT_WR)) == 0 else { throw Failure(operation: "shutdown", code: errno) }
+    }
+
+    /// Makes the release of this object reset the connection.
+    func resetOnClose() {
+        var option = linger(l_onoff: 1, l_linger: 0)
+        setsockopt(socket, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))
+    }
+
+    /// Reads raw bytes. There are fewer if the connection ends or times out.
+    func receive(bytes count: Int) -> ByteBuffer {
+        var bytes = ByteBuffer()
+        guard count > 0 else { return bytes }
+        bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { max(0, recv(socket, $0.baseAddress, count, Int32(MSG_WAITALL))) }
+        return bytes
+    }
+
+    /// - Returns: whether the condition has become true within 30 s.
+    static func wait(until condition: () -> Bool) -> Bool {
+        let deadline = NIODeadline.now() + .seconds(30)
+        while !condition() {
+            guard .now() < deadline else { return false }
+            usleep(500)
+        }
+        return true
+    }
+
     /// The next answer's frame, without its length; nil when the server has closed the connection.
     func answer() throws -> ByteBuffer? {
         while true {
@@ -73,11 +107,11 @@ final class BlockingClient {
         }
     }
 
-    /// A Heartbeat v3 frame with a body of `body`.
-    static func request(_ correlationID: Int32, body: [UInt8] = []) -> ByteBuffer {
+    /// A v3 frame with a body of `body`.
+    static func request(_ correlationID: Int32, apiKey: ApiKey = .heartbeat, body: [UInt8] = []) -> ByteBuffer {
         var writer = WireWriter()
         writer.beginFrame()
-        RequestHeader(apiKey: .heartbeat, apiVersion: 3, correlationId: correlationID, clientId: "test").write(to: &writer, version: 1)
+        RequestHeader(apiKey: apiKey, apiVersion: 3, correlationId: correlationID, clientId: "test").write(to: &writer, version: 1)
         for byte in body { writer.int8(Int8(bitPattern: byte)) }
         do {
             guard let bytes = try writer.takeFrame().joined() else { preconditionFailure("no files here") }

@@ -13,8 +13,11 @@ final class TestCore: CoreBody, RequestServer {
     private var servedConnections: CoreConnections?
     /// Requests to be answered in the next turn.
     var later: [Request] = []
+    /// A request that the test ends itself.
+    var kept: Request?
     private(set) var requestCount = 0
     private(set) var turnCount = 0
+    private(set) var waitsEndedCount = 0
     private(set) var closed: [CloseReason] = []
 
     init(core: Int, environment: MachineEnvironment, limits: ConnectionLimits, budget: NodeBudget, behaviour: @escaping Behaviour) {
@@ -45,6 +48,7 @@ final class TestCore: CoreBody, RequestServer {
     func serve(token: ByteBuffer, _ slot: ResponseSlot, of connection: Connection) { connection.close(.server("no logins here")) }
     func versions(of apiKey: ApiKey) -> ClosedRange<Int16>? { 0...4 }
     func connectionOpened(_ connection: Connection) {}
+    func endWaits(of connection: Connection) { waitsEndedCount += 1 }
     func connectionClosed(_ connection: Connection, _ reason: CloseReason) { closed.append(reason) }
 
     /// The correlation id and the body, given back.
