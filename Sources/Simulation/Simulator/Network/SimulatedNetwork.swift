@@ -18,6 +18,11 @@ final class SimulatedNetwork: Sendable {
         var stuck: [(from: Int, to: Int, until: Int64)] = []
     }
 
+    /// Whether a client's close reaches the node as the end of its stream, and not as a reset.
+    let closesInOrder = Atomic(false)
+    /// How many such closes have found requests in flight.
+    let closesDuringRequests = Atomic(0)
+
     private let queue: EventQueue
     private let state: Mutex<State>
 

@@ -3,6 +3,7 @@ import Gateway
 import KafkaProtocol
 import NIOCore
 import Storage
+import Synchronization
 
 /// The node's end of a client connection: an ordered byte stream with latency in each direction.
 final class SimulatedSocket: ConnectionOutput {
@@ -18,6 +19,8 @@ final class SimulatedSocket: ConnectionOutput {
     private var isReading = true
     /// Bytes that arrived while reading was paused.
     private var unread = ByteBuffer()
+    /// Whether the client has closed the connection. The node cannot tell that from a half-close until it sends something.
+    private var hasEnded = false
     private(set) var isClosed = false
 
     init(number: UInt64, client: Int, core: Int, environment: SimulatedEnvironment, queue: EventQueue, network: SimulatedNetwork) {
@@ -46,6 +49,7 @@ final class SimulatedSocket: ConnectionOutput {
         guard unsent.readableBytes > 0 else { return }
         post(.toClient(client, connection: number, unsent))
         unsent = ByteBuffer()
+        if hasEnded { postReset() }
     }
 
     func setReading(_ reading: Bool) {
@@ -58,6 +62,7 @@ final class SimulatedSocket: ConnectionOutput {
         if afterSending { flush() }
         isClosed = true
         post(.closed(client, connection: number))
+        if hasEnded { postReset() }
     }
 
     /// Handles bytes from the client.
@@ -67,7 +72,24 @@ final class SimulatedSocket: ConnectionOutput {
         let all = unread
         unread = ByteBuffer()
         connection.received(all, at: now)
+        if hasEnded { connection.receivedEnd(at: now) }
     }
+
+    /// Handles the client's close, or the reset that follows it.
+    /// - Returns: whether the socket is gone.
+    func hangUp(at now: Instant) -> Bool {
+        guard network.closesInOrder.load(ordering: .relaxed), !hasEnded, !isClosed, let connection else {
+            connection?.closedByPeer()
+            return true
+        }
+        hasEnded = true
+        if connection.requestsInFlight > 0 { network.closesDuringRequests.add(1, ordering: .relaxed) }
+        connection.peerHungUp(unreachable: nil)
+        if unread.readableBytes == 0 { connection.receivedEnd(at: now) }
+        return false
+    }
+
+    private func postReset() { queue.post(after: network.clientDelay(), .hungUp(environment.key, connection: number)) }
 
     /// Sends an event to the client, in stream order. Sends nothing once the process has crashed.
     private func post(_ event: Event) {

@@ -25,8 +25,7 @@ extension SimulatedWorld {
             withSocket(number, of: key, event) { socket in socket.receive(bytes, at: nodes[key.node].clock.now) }
         case .hungUp(let key, let number):
             withSocket(number, of: key, event) { socket in
-                socket.connection?.closedByPeer()
-                nodes[key.node].alive?.sockets[number] = nil
+                if socket.hangUp(at: nodes[key.node].clock.now) { nodes[key.node].alive?.sockets[number] = nil }
             }
         case .toClient(let client, let number, let bytes):
             trace.note("\(queue.now) client \(client): \(bytes.readableBytes) bytes")
