@@ -35,7 +35,7 @@ public struct FrameSplitter {
 
     public mutating func append(_ bytes: ByteBuffer) {
         guard bytes.readableBytes > 0 else { return }
-        if current.readableBytes == 0 { current = bytes } else { waiting.append(bytes) }
+        if current.readableBytes == 0, waiting.isEmpty { current = bytes } else { waiting.append(bytes) }
     }
 
     /// - Parameter trustsLength: whether to allocate an incomplete frame's announced length up front, or to grow as bytes arrive.

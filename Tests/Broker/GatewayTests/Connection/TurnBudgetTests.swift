@@ -46,6 +46,21 @@ import Testing
         #expect(connections.allSatisfy { $0.counters.requests == 3 })
     }
 
+    /// A forwarded connection cannot stop its reads, and each of them is exactly one request.
+    @Test func aReadThatArrivesBetweenTwoPausesDoesNotOvertakeEarlierOnes() {
+        var limits = ConnectionLimits()
+        limits.requestsInFlightMax = 1
+        let fixture = ConnectionsFixture(limits)
+        let connection = fixture.connect().connection
+        for id in 0..<4 as Range<Int32> { connection.received(Frames.request(id), at: .origin) }
+        for served in 0..<4 {
+            fixture.server.requests[served].respondNothing()
+            fixture.settle()
+            connection.received(Frames.request(Int32(served) + 4), at: .origin)
+        }
+        #expect(fixture.server.requests.map(\.correlationID) == Array(0..<5))
+    }
+
     @Test func expensiveRequestsEndTheTurnEarly() {
         var limits = ConnectionLimits()
         limits.requestsInFlightMax = 1
