@@ -75,6 +75,8 @@ package final class Connection {
 
     /// False once the client has hung up. It may have repeated its requests elsewhere, so they must not be retried.
     package var isAwaited: Bool { isOpen && !input.hasHungUp }
+    /// Whether the client has named its library, or is recognized by its client id.
+    var isOfLibrary: Bool { clientSoftware != nil || groupSession?.client.isProven == true }
 
     /// Determines which client is charged for memory, and forgets the permissions and quotas of the previous principal.
     func identifyClient() {
@@ -126,7 +128,7 @@ package final class Connection {
     /// The last byte has been received. The connection serves all complete requests, and closes after the last response.
     package func receivedEnd(at now: Instant) {
         // A coordinator must learn at once that its member has stopped waiting, and it learns that from the closed connection.
-        let looksClosed = input.looksClosed(after: now - lastReceived, isLibrary: clientSoftware != nil)
+        let looksClosed = input.looksClosed(after: now - lastReceived, isLibrary: isOfLibrary)
         if looksClosed, input.awaitsGroup(in: responses) { close(.peer) } else { endInput() }
     }
 

@@ -62,6 +62,6 @@ struct RequestStream {
     /// Whether the end of the stream is probably a close, and not a half-close.
     /// - Parameters:
     ///   - quiet: the time between the last byte and the end.
-    ///   - isLibrary: whether the client has named its library. Kafka's client libraries do not half-close.
+    ///   - isLibrary: whether the client is one of Kafka's client libraries, which do not half-close.
     func looksClosed(after quiet: Duration, isLibrary: Bool) -> Bool { !mayHoldRequest && (isLibrary || quiet > Self.halfCloseWithin) }
 }

@@ -100,19 +100,18 @@ import Testing
         #expect(fixture.server.closed.map(\.reason) == [.peer])
     }
 
-    @Test func aHeldHeartbeatIsReleased() throws {
+    @Test func aHeldHeartbeatOfAPausedConnectionIsReleased() throws {
         let fixture = try NodeFixture()
         var member = SimulatedMember(fixture, group: "g")
         member.client.connection.clientSoftware = ClientSoftware(name: "librdkafka", version: "2.12.1")
         #expect(try member.joinAlone() == .none)
         try fixture.send(member.heartbeatRequest, version: 4, on: member.client)
+        member.client.connection.quotas.throttle(until: .distantFuture)
+        try fixture.send(member.heartbeatRequest, version: 4, on: member.client)
         #expect(try fixture.answers(member.client, version: 4, as: HeartbeatResponse.self).isEmpty)
-        // As for a client that is recognized by its client id.
-        member.client.connection.clientSoftware = nil
-        member.client.connection.receivedEnd(at: member.client.connection.lastReceived)
+        member.client.connection.peerHungUp(unreachable: nil)
         fixture.settle()
         #expect(try fixture.answers(member.client, version: 4, as: HeartbeatResponse.self).map(\.errorCode) == [.none])
-        #expect(!member.client.connection.isOpen)
     }
 
     /// The client may have closed the connection, and sent newer requests through another node.

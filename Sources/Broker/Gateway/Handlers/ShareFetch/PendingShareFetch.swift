@@ -217,9 +217,10 @@ final class PendingShareFetch: LongPoll {
         shares.fetches[claim.home.fetch] = nil
         let connection = request.connection
         shares.fetchWaits.removeLongPoll(self, on: connection.id)
-        guard connection.isOpen else {
+        // A client library does not half-close, so one that has hung up is gone, and must not be charged a delivery.
+        guard connection.isAwaited || connection.isOpen && !connection.isOfLibrary else {
             for (position, taken) in acquired.sorted(by: { $0.key < $1.key }) { giveBack(taken.ranges.map(\.offsets), at: position) }
-            return
+            return connection.close(.peer)
         }
         // An error of the whole request ends the client's session, so it is sent only if no leader serves that session.
         if acquired.isEmpty, !hasAcknowledgements, let failure = failures[0], partitions.indices.allSatisfy({ isAtSessionLimit($0) }) {
