@@ -53,6 +53,7 @@ class AioMember(Member):
             auto_offset_reset=o.get("reset", "earliest"),
             partition_assignment_strategy=[ASSIGNORS[o.get("assignor", "range")]],
             fetch_max_wait_ms=100,
+            **o.get("settings", {}),
             **{k: v for k, v in config.items() if v is not None},
         )
         await consumer.start()

@@ -61,6 +61,7 @@ class KafkaPythonMember(Member):
             partition_assignment_strategy=[ASSIGNORS[o.get("assignor", "range")]],
             fetch_max_wait_ms=100,
             reconnect_backoff_max_ms=500,
+            **o.get("settings", {}),
             **{k: v for k, v in config.items() if v is not None},
         )
         self.consumer.subscribe([self.topic], listener=Listener(self))

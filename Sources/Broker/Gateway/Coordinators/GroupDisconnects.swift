@@ -64,6 +64,9 @@ final class GroupDisconnects {
     func releaseHeldHeartbeat(before request: Request) {
         guard let session = request.connection.groupSession, let held = session.held else { return }
         session.held = nil
+        if session.client.holding == .timesOut, request.apiKey == .heartbeat || request.apiKey == .consumerGroupHeartbeat {
+            session.hasRepeatedHeartbeat = true
+        }
         releaseHeartbeat(of: held.member)
     }
 

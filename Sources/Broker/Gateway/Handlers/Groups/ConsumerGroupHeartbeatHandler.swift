@@ -80,7 +80,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
         let group = message.groupId
         let heartbeat = Heartbeat(message, version: request.version, from: disconnects.noteMember(message.memberId, of: group, on: request))
         // Responses are sent in order, so hold it only if no other request is in flight.
-        let mayHold = request.connection.requestsInFlight == 1
+        let mayHold = request.connection.requestsInFlight == 1 && !request.groupSession.hasRepeatedHeartbeat
         if mayHold {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))

@@ -31,6 +31,9 @@ final class GroupSession {
     /// When one of the members last sent a request.
     private(set) var lastMemberRequest = Instant.origin
     var held: Held?
+    /// librdkafka has sent a heartbeat before it had the response to the last, so that one has timed out. With `socket.max.fails=0` it
+    /// keeps the connection, and the coordinator sees no close.
+    var hasRepeatedHeartbeat = false
 
     init(_ connection: Connection, clientID: String?) {
         software = connection.clientSoftware

@@ -1,8 +1,8 @@
 import GroupCoordinator
 
 /// The client libraries that tolerate held heartbeats, as tested with the real libraries (`test_heartbeats.py`). Their
-/// commits, joins and leaves never wait for a held heartbeat, and they do not time out. They use one connection for a member for as long as
-/// it stays open.
+/// commits, joins and leaves never wait for a held heartbeat, and by default they do not time out. They use one connection for a member for
+/// as long as it stays open.
 ///
 /// A library is recognized by its name in ApiVersions v3 or later, or else by its default client id. Sarama and kafka-go are excluded,
 /// because they await the heartbeat response before they leave or close. So are clients that await it in their record processing loop.

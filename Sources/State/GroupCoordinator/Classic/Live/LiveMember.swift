@@ -37,6 +37,8 @@ final class LiveMember {
     private var lastStep: Instant
     /// Whether the member's heartbeats can be held open, so it learns of a rebalance at once rather than at its next heartbeat.
     private(set) var hearsAtOnce = false
+    private var isProven = false
+    var holdTolerance = HoldTolerance()
     /// The time between the member's last two heartbeats in one generation, as measured by this leader; nil if not known yet.
     private(set) var heartbeatInterval: Duration?
     /// The interval before that. One sample is not enough: a client may send a heartbeat early after it rediscovers its coordinator.
@@ -84,7 +86,9 @@ final class LiveMember {
     func touch(from client: GroupClient, for purpose: Purpose, at now: Instant) {
         if purpose == .working, self.purpose == .joining { keepsConnection = client.connection == connection }
         if purpose == .joining { lastStep = now }
-        hearsAtOnce = client.isProven
+        holdTolerance.noteRequest(abandonsHold: heartbeat != nil && client.connection != connection)
+        isProven = client.isProven
+        hearsAtOnce = isProven && holdTolerance.allowsHold
         self.purpose = purpose
         (connection, connectedAt, loss) = (client.connection, client.connectedAt, nil)
         absence = nil
@@ -94,7 +98,7 @@ final class LiveMember {
 
     /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each
     /// rebalance step and another for heartbeats, and are silent for one heartbeat interval in between.
-    var livesOnItsConnection: Bool { purpose == .working || keepsConnection || hearsAtOnce || join != nil || sync != nil }
+    var livesOnItsConnection: Bool { purpose == .working || keepsConnection || isProven || join != nil || sync != nil }
 
     /// Nil without an open connection. A member with a parked request cannot send another, so it counts as seen.
     func witness(at now: Instant) -> ConnectionLoss.Witness? {

@@ -9,6 +9,7 @@ extension MemberLiveness {
         guard let group = table.live[name], let member = group.members[id], member.connection == connection, member.livesOnItsConnection,
             member.loss == nil
         else { return }
+        member.holdTolerance.noteClose()
         member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
     }
 

@@ -8,7 +8,7 @@ extension ClassicProtocol {
     /// The session counts from the request's arrival.
     ///
     /// - Parameter holdFor: how long the response may be held; nil to respond at once. It is never held longer than 30% of the session
-    ///   timeout or 95% of the member's heartbeat interval.
+    ///   timeout or 95% of the member's heartbeat interval, and not at all if the member has hung up on one (``HoldTolerance``).
     package func heartbeat(
         _ request: HeartbeatRequest, from client: GroupClient, holdFor: Duration?, reply: @escaping Reply<HeartbeatResponse>,
         _ decision: inout GroupDecision
@@ -40,12 +40,13 @@ extension ClassicProtocol {
         case .completing: decision.respondToHeartbeat(reply, .none)
         case .stable:
             let hold = Self.hold(atMost: holdFor, interval: member.heartbeatInterval, session: member.sessionTimeout, state.limits)
-            guard let hold else {
+            guard let hold, member.holdTolerance.allowsHold else {
                 decision.respondToHeartbeat(reply, .none)
                 return
             }
             let until = decision.now + hold
             member.heartbeat = ParkedHeartbeat(reply: reply, until: until)
+            member.holdTolerance.noteHold()
             table.deadlines.armHold(of: member, until: until, in: group)
         }
     }

@@ -32,6 +32,7 @@ final class LiveConsumer {
     var classicHeartbeat: (arrival: Instant, interval: Duration?)?
     /// Set only by ``LiveConsumerGroup``, which keeps a count.
     var held: Held?
+    var holdTolerance = HoldTolerance()
     let expiryTimer = TimerSlot()
     let holdTimer = TimerSlot()
 
@@ -40,6 +41,11 @@ final class LiveConsumer {
         self.sessionDeadline = sessionDeadline
         lastSeen = now
         gainDelay = GainDelay(assignedAt: now)
+    }
+
+    /// Call when a request arrives, before the member's held heartbeat is released.
+    func noteRequest(from client: GroupClient) {
+        holdTolerance.noteRequest(abandonsHold: held != nil && client.connection != connection?.id)
     }
 
     /// Records a request that renews the session.
@@ -135,6 +141,7 @@ final class LiveConsumerGroup {
     func hold(_ heartbeat: LiveConsumer.Held, of member: LiveConsumer) {
         invariant(member.held == nil, "a member has at most one held heartbeat")
         member.held = heartbeat
+        member.holdTolerance.noteHold()
         heldHeartbeats += 1
     }
 

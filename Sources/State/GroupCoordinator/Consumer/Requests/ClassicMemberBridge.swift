@@ -145,6 +145,7 @@ struct ClassicMemberBridge {
         let interval = former?.arrival == member.lastSeen ? now - member.lastSeen : former?.interval
         member.classicHeartbeat = (now, interval)
         touch(member, in: group, from: client, &decision)
+        let holdFor = member.holdTolerance.allowsHold ? holdFor : nil
         let hold = ClassicProtocol.hold(atMost: holdFor, interval: interval, session: member.sessionDeadline - now, state.limits)
         resume(ParkedHeartbeat(reply: reply, until: now + (hold ?? .zero)), of: member, in: group, &decision)
     }
@@ -200,6 +201,7 @@ struct ClassicMemberBridge {
     }
 
     private func touch(_ member: LiveConsumer, in group: LiveConsumerGroup, from client: GroupClient, _ decision: inout GroupDecision) {
+        member.noteRequest(from: client)
         table.failHeartbeat(of: member, in: group, with: .none, &decision)
         member.touch(from: client, session: table.sessionTimeout(of: group.logged(member).info, in: group), at: decision.now)
         table.armExpiry(of: member, in: group)

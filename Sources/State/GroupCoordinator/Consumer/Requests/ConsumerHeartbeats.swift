@@ -165,6 +165,7 @@ package final class ConsumerHeartbeats {
         reply: @escaping Reply<ConsumerGroupHeartbeatResponse>, _ decision: inout GroupDecision
     ) {
         let (now, epoch, owned) = (decision.now, contents.request.memberEpoch, contents.owned)
+        member.noteRequest(from: client)
         release(member, in: group, &decision)
         let former = member.connection
         let isOnOtherConnection = former?.id != client.connection
@@ -190,7 +191,9 @@ package final class ConsumerHeartbeats {
         }
         roster.planner.refresh(group, &decision)
         let isAssigning = open.isJoin && roster.planner.isAssigning(group, at: now)
-        if mayHold, let hold = member.pace.hold(isJoin: open.isJoin, isAssigning: isAssigning, state.limits) {
+        if mayHold, member.holdTolerance.allowsHold,
+            let hold = member.pace.hold(isJoin: open.isJoin, isAssigning: isAssigning, state.limits)
+        {
             open.holdUntil = now + hold
         }
         proceed(with: open, of: member, in: group, &decision)

@@ -1,0 +1,95 @@
+import Coordination
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import Testing
+
+@testable import GroupCoordinator
+
+/// Members whose request timeout is shorter than the hold of a heartbeat.
+@Suite struct HoldToleranceTests {
+    private let coordinator = TestCoordinator.withTopic()
+
+    private func classicMembers() -> [TestMember] {
+        let members = (1...2).map { TestMember(coordinator, client: "c\($0)", connection: UInt64($0)) }
+        for member in members { member.client.isProven = true }
+        coordinator.stable(members)
+        return members
+    }
+
+    private func isHeld(_ member: TestMember) -> Bool { member.heartbeat(holdFor: .seconds(3)).isOpen }
+
+    /// - Parameter isCloseSeen: whether the coordinator learns of the close before the member is back.
+    @Test(arguments: [50, 100, 250, 600, 1500, 2800], [true, false])
+    func aClassicMemberThatHangsUpIsNeverHeldAgainAndKeepsItsGeneration(timeout: Int, isCloseSeen: Bool) {
+        let members = classicMembers()
+        let (impatient, other) = (members[0], members[1])
+        let held = impatient.heartbeat(holdFor: .seconds(3))
+        coordinator.advance(.milliseconds(timeout))
+        #expect(held.isOpen)
+        if isCloseSeen { impatient.disconnect() }
+        impatient.client.connection = ConnectionID(core: 0, serial: 99)
+        for _ in 0..<20 {
+            #expect(impatient.heartbeat(holdFor: .seconds(3)).value?.errorCode == ErrorCode.none)
+            #expect(isHeld(other))
+            coordinator.advance(.seconds(3))
+        }
+        #expect(coordinator.group("g")?.history.count == 1)
+
+        let joins = members.map { $0.sendJoin() }
+        for (member, join) in zip(members, joins) { #expect(member.enter(join)) }
+        coordinator.assign(members)
+        #expect(!isHeld(impatient), "a rebalance does not change its timeout")
+    }
+
+    @Test func aCloseBetweenHoldsChangesNothing() {
+        let member = classicMembers()[0]
+        #expect(isHeld(member))
+        coordinator.perform { $0.releaseHeartbeat(of: member.id, in: "g", &$1) }
+        #expect(member.commitRefusal() == nil)
+        member.disconnect()
+        coordinator.advance(.seconds(3))
+        member.client.connection = ConnectionID(core: 0, serial: 99)
+        #expect(isHeld(member))
+    }
+
+    @Test func aMemberThatIsNoLongerHeldLearnsOfADeathDuringTheGracePeriod() {
+        let members = classicMembers()
+        #expect(isHeld(members[0]))
+        members[0].client.connection = ConnectionID(core: 0, serial: 99)
+        #expect(!isHeld(members[0]))
+        members[1].disconnect(isGone: true)
+        coordinator.advance(.milliseconds(10))
+        #expect(members[0].beat() == .rebalanceInProgress)
+    }
+
+    @Test(arguments: [HeartbeatHolding.waits, .timesOut], [(50, true), (50, false), (100, true), (190, true), (190, false)])
+    func aConsumerThatHangsUpIsNeverHeldAgainAndKeepsItsPartitions(holding: HeartbeatHolding, hangUp: (timeout: Int, isSeen: Bool)) {
+        let member = coordinator.stableConsumers("a", holding: holding)[0]
+        let (epoch, held) = (member.epoch, member.send())
+        coordinator.advance(.milliseconds(hangUp.timeout))
+        #expect(held.isOpen)
+        if hangUp.isSeen { member.disconnect(isGone: false) }
+        member.reconnect()
+        for _ in 0..<60 {
+            #expect(member.acknowledge().value?.errorCode == ErrorCode.none)
+            coordinator.advance(.milliseconds(300))
+        }
+        #expect(member.epoch == epoch && member.partitions == [0, 1, 2, 3])
+    }
+
+    @Test func aConsumerThatHangsUpOnItsJoinGetsItsPartitions() {
+        let owner = coordinator.stableConsumers("a")[0]
+        let newcomer = TestConsumer(coordinator, "b", holding: .timesOut)
+        #expect(newcomer.join().isOpen)
+        newcomer.isDeaf = true
+        coordinator.advance(.milliseconds(50))
+        newcomer.disconnect(isGone: false)
+        coordinator.perform { $0.releaseHeartbeat(of: "b", in: "g", &$1) }
+        newcomer.isDeaf = false
+        newcomer.reconnect()
+        #expect(!newcomer.join().isOpen)
+        coordinator.settle([owner, newcomer])
+        #expect(newcomer.partitions == [2, 3] && !newcomer.send().isOpen)
+    }
+}
