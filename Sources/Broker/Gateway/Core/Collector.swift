@@ -17,4 +17,11 @@ package final class Collector<Value> {
         open -= 1
         if open == 0 { done(values.compactMap { $0 }) }
     }
+
+    /// Ends now, with `value` in the positions that have none. Later values are ignored.
+    func finish(with value: Value) {
+        guard open > 0 else { return }
+        open = 0
+        done(values.map { $0 ?? value })
+    }
 }

@@ -52,16 +52,28 @@ package final class PartitionClient: CorePart {
 
     /// Runs an operation on many partitions, each on its owner's core. `done` gets the outcomes in the order of `items`. All items are
     /// rejected if they exceed the request's work limit.
-    /// - Parameter isSearch: whether the operation reads records, and so needs one of the client's ``SearchSlots``.
+    /// - Parameters:
+    ///   - isSearch: whether the operation reads records, and so needs one of the client's ``SearchSlots``.
+    ///   - timeout: after this time, the unfinished items get REQUEST_TIMED_OUT. Their operations continue.
     func fanOut<Item: Sendable, Value: Sendable>(
         _ items: [Item], for request: Request, partition: (Item) -> (topic: String, index: Int32),
-        refuse: (TopicRecord) -> ErrorCode? = { _ in nil }, isSearch: (Item) -> Bool = { _ in false },
+        refuse: (TopicRecord) -> ErrorCode? = { _ in nil }, isSearch: (Item) -> Bool = { _ in false }, timeout: Duration? = nil,
         _ operation: @escaping @Sendable (any StorageEngine, RaftGroupID, Item, @escaping (Result<Value, StorageError>) -> Void) -> Void,
         done: @escaping ([PartitionOutcome<Value>]) -> Void
     ) {
         guard request.context.take(work: items.count) else { return done(items.map { _ in .unknown(.policyViolation) }) }
         let metadata = cluster.metadata
-        let collector = Collector(count: items.count, done)
+        var timer: Timers.ID?
+        let collector = Collector<PartitionOutcome<Value>>(count: items.count) { [runtime] outcomes in
+            if let timer { runtime.cancelTimer(timer) }
+            done(outcomes)
+        }
+        if let timeout, !items.isEmpty {
+            timer = runtime.setTimer(at: runtime.now + timeout) {
+                timer = nil
+                collector.finish(with: .unknown(.requestTimedOut))
+            }
+        }
         for (position, item) in items.enumerated() {
             let place = partition(item)
             guard let record = metadata.partition(place.topic, place.index) else {

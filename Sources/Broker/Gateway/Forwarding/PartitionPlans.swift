@@ -96,13 +96,15 @@ struct PartitionPlans {
     func deleteRecords(_ message: DeleteRecordsRequest) -> RequestPlan<
         DeleteRecordsRequest, DeleteRecordsResponse.DeleteRecordsPartitionResult
     >? {
-        .byPartition(
+        var plan = RequestPlan<DeleteRecordsRequest, DeleteRecordsResponse.DeleteRecordsPartitionResult>.byPartition(
             message,
             asked: TopicList(topics: \DeleteRecordsRequest.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             results: TopicList(topics: \DeleteRecordsResponse.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             code: { $0.errorCode }, emptyTopic: { topic in .with { $0.name = topic.name } },
             failure: { index, code in .with { ($0.partitionIndex, $0.errorCode, $0.lowWatermark) = (index, code, -1) } },
             place: { key, _ in (destination(key), .inOrder) })
+        plan.patience = DeleteRecordsHandler.timeout(of: message)
+        return plan
     }
 
     func describeProducers(_ message: DescribeProducersRequest) -> RequestPlan<

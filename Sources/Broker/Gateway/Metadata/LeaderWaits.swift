@@ -63,6 +63,7 @@ package final class LeaderWaits {
     private let leaders: LeaderTable
     private let requestedWaitMax: Duration
     private var waits = WaitsByGroup()
+    private var stalled = StalledElections()
     /// Whether the leader table notifies this core of new leaders.
     private var isWatching = false
 
@@ -85,6 +86,17 @@ package final class LeaderWaits {
         let wait = waits.add(groups, at: place, done)
         wait.timer = runtime.setTimer(at: runtime.now + timeout) { [weak self] in
             if self?.waits.remove(wait) ?? false { wait.done() }
+        }
+    }
+
+    /// Like ``whenLed(_:within:_:)``, but does not wait for ``StalledElections``.
+    func whenLedOrStalled(_ groups: [RaftGroupID], within timeout: Duration, _ done: @escaping () -> Void) {
+        if stalled.isEmpty, leaders.firstWithoutLeader(in: groups) == nil { return done() }
+        whenLed(stalled.exclude(from: groups, at: runtime.now), within: timeout) { [unowned self] in
+            for (group, leader) in zip(groups, leaders.leaders(of: groups)) {
+                stalled.note(group, hasLeader: leader != nil, at: runtime.now)
+            }
+            done()
         }
     }
 

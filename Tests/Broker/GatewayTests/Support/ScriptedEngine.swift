@@ -21,6 +21,8 @@ final class ScriptedEngine: StorageEngine {
 
     private(set) var appended: [AppendBatch] = []
     private(set) var queries: [OffsetQuery] = []
+    var holdsDeletions = false
+    private(set) var heldDeletions: [(Result<Int64, StorageError>) -> Void] = []
     var readFailure: StorageError?
     var appendOutcome: Result<AppendOutcome, StorageError> = .success(AppendOutcome(baseOffset: 0, logStart: 0))
     var offsetOutcome: Result<OffsetOutcome, StorageError> = .success(OffsetOutcome(offset: 7, timestamp: -1, leaderEpoch: 0))
@@ -85,11 +87,12 @@ final class ScriptedEngine: StorageEngine {
         partitions[group].map { PartitionUsage(bytes: 0, logStart: 3, highWatermark: $0.end, segments: 1) }
     }
 
+    func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
+        if holdsDeletions { heldDeletions.append(done) } else { done(.failure(.notLeader(leader: nil))) }
+    }
+
     // MARK: - Not asked for here
 
-    func deleteRecords(before offset: Int64, in partition: RaftGroupID, done: @escaping (Result<Int64, StorageError>) -> Void) {
-        done(.failure(.notLeader(leader: nil)))
-    }
     func hasOpenTransaction(of producer: Int64, in partition: RaftGroupID, done: @escaping (Bool?) -> Void) { done(nil) }
 
     func endTransaction(_ end: TransactionEnd, in partition: RaftGroupID, done: @escaping (Result<Void, StorageError>) -> Void) {

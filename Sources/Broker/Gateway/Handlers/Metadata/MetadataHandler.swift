@@ -54,7 +54,7 @@ struct MetadataHandler: RequestHandler {
         let shown = asked
         guard makesTopics, !missing.isEmpty else {
             // Another request may have just created these topics, or an election may be in progress.
-            return leaderWaits.whenLed(groups(shown), within: localNode.limits.metadata.electionWaitMax) {
+            return leaderWaits.whenLedOrStalled(groups(shown), within: localNode.limits.metadata.electionWaitMax) {
                 respond(shown, failures: [:], message, request)
             }
         }

@@ -3,7 +3,8 @@ import KafkaMessages
 import KafkaProtocol
 import Storage
 
-/// DeleteRecords, v0-v2: advances log start offsets (KIP-107). Responds when the change is committed.
+/// DeleteRecords, v0-v2: advances log start offsets (KIP-107). Responds when the change is committed. At the request's timeout,
+/// the other partitions get REQUEST_TIMED_OUT. As in Kafka, their records may still be deleted.
 ///
 /// - v2: flexible.
 struct DeleteRecordsHandler: RequestHandler {
@@ -33,6 +34,11 @@ struct DeleteRecordsHandler: RequestHandler {
         }
     }
 
+    /// A request without a timeout succeeds on a Kafka partition with one replica, so it gets the time for a disk sync.
+    static func timeout(of message: DeleteRecordsRequest) -> Duration {
+        message.timeoutMs > 0 ? .milliseconds(Int64(message.timeoutMs)) : PendingProduce.timeoutMin
+    }
+
     func handle(_ message: DeleteRecordsRequest, _ request: Request) {
         // As in Kafka, a duplicate partition gets one result, for the last of its offsets.
         let asked = Distinct(message.topics.flatMap { topic in topic.partitions.map { NamedPartition(topic.name, $0.partitionIndex) } })
@@ -44,8 +50,10 @@ struct DeleteRecordsHandler: RequestHandler {
             let isMirror = cluster.metadata.mirrors[topic.id]?.phase.acceptsWrites == false
             return isMirror || cluster.policy(of: topic).settings.cleanup == .compact ? .policyViolation : nil
         }
-        partitions.fanOut(items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse) {
-            engine, group, item, done in
+        partitions.fanOut(
+            items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse,
+            timeout: Self.timeout(of: message)
+        ) { engine, group, item, done in
             engine.deleteRecords(before: item.offset, in: group, done: done)
         } done: { (outcomes: [PartitionOutcome<Int64>]) in
             let topics = Distinct(items.map(\.partition.topic))
