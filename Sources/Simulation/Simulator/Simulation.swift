@@ -53,6 +53,7 @@ package struct Simulation: Sendable {
             if [1, 2, 4].contains(seed % 9), mutant == nil { HistoryFaults.adjust(&profile) }
             // The first seeds keep their runs, on which the coverage test depends.
             if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
+            if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }

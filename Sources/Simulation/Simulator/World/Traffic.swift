@@ -67,6 +67,11 @@ struct Traffic: Sendable {
         return traffic
     }()
 
+    /// Request timeouts that are shorter than some or all of a node's waits.
+    static let shortTimeouts: [Duration] = [50, 100, 250, 600, 1500].map { .milliseconds($0) }
+
+    mutating func shortenTimeouts(seed: UInt64) { patience = Self.shortTimeouts[Int(seed / 10 % UInt64(Self.shortTimeouts.count))] }
+
     mutating func draw(using random: inout SeededRandom) {
         moreTopics = (0..<([0, 1, 1, 2].randomElement(using: &random) ?? 1)).map { _ in Int.random(in: 1...2, using: &random) }
         messageBytesMax = (0...moreTopics.count).map { _ in
