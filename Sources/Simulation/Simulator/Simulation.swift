@@ -54,6 +54,7 @@ package struct Simulation: Sendable {
             // The first seeds keep their runs, on which the coverage test depends.
             if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
             if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
+            if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }
