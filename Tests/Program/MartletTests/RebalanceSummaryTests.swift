@@ -32,6 +32,18 @@ struct RebalanceSummaryTests {
             ])
     }
 
+    @Test func aLeaderThatRejoinsIsGivenNoCauseThatWasNotObserved() {
+        var rejoin = rebalance([8])
+        let story = RebalanceSummary(rejoin)
+        #expect(story.causes.map(\.words) == ["member x-1 (client x), the leader, rejoined and gave no reason"])
+        #expect(
+            RebalanceSummary.advice(for: [story, story, story]) == [
+                "3 of the last 3 rebalances: the leader rejoins of its own accord. Look for the reason in that client's log"
+            ])
+        rejoin.causes[0].detail = "its assignment had other partitions of orders"
+        #expect(RebalanceSummary(rejoin).causes[0].words.hasSuffix("rejoined: its assignment had other partitions of orders"))
+    }
+
     @Test func aRunningRebalanceNamesTheAwaitedMembers() {
         var running = rebalance([2])
         running.generation = -1

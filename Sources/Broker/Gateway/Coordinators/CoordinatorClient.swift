@@ -62,7 +62,8 @@ package final class CoordinatorClient: CorePart {
 
     static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
 
-    /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core.
+    /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core, unless the connection's
+    /// ``MemberRelay`` forwards the request to another coordinator.
     ///
     /// During an election the operation is retried for `GroupLimits.electionWaitMax`, but only while the connection is open. Otherwise the
     /// coordinator would take a request from an abandoned connection for the member's newest.
@@ -75,7 +76,10 @@ package final class CoordinatorClient: CorePart {
     ) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
         let call = CoordinatorCall(shard: shard, bytes: bytes, onFullDisk: onFullDisk, operation: operation, again: again)
-        ask(call, for: request, until: nil, done)
+        guard let request, let relay = request.connection.groupSession?.relay else { return ask(call, for: request, until: nil, done) }
+        ask(call, for: request, until: nil) { result in
+            if !relay.takesOver(request, after: result) { done(result) }
+        }
     }
 
     /// Lets the coordinator of a transactional id decide on an operation, with the same retries.

@@ -211,6 +211,7 @@ extension GatewayCore: RequestServer, RequestStarter {
     package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
         shareRequests.connectionClosed(connection.id)
+        connection.groupSession?.relay?.connectionClosed(reason)
         disconnects.connectionClosed(connection, reason)
         connection.forwarding.take()?.connectionClosed(reason)
     }

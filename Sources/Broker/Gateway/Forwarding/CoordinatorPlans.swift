@@ -100,7 +100,9 @@ struct CoordinatorPlans {
     // MARK: - Offsets
 
     func offsetCommit(_ message: OffsetCommitRequest) -> Whole<OffsetCommitRequest>? {
-        .whole(message, to: group(message.groupId), .inOrder) { response in
+        // On a direct listener, a commit takes effect at most once.
+        let retry: RetryRule = request.connection.forwarding == nil ? .ifRejected : .inOrder
+        return .whole(message, to: group(message.groupId), retry) { response in
             Self.code(of: response.topics.flatMap { $0.partitions.map(\.errorCode) })
         } failure: { code in
             var response = OffsetCommitResponse()

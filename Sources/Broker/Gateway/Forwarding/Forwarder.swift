@@ -3,7 +3,8 @@ import Environment
 import KafkaProtocol
 import Replication
 
-/// Forwards the requests of single-address listeners that need a leader or a coordinator. Confined to its core.
+/// Forwards the requests of single-address listeners that need a leader or a coordinator, and those of a ``MemberRelay``. Confined to its
+/// core.
 final class Forwarder {
     let runtime: CoreRuntime
     let localNode: LocalNode
@@ -40,7 +41,10 @@ final class Forwarder {
     }
 
     /// - Returns: false if this node's own handler is to serve the request.
-    func forward(_ request: Request) -> Bool { request.connection.forwarding.map { forward(request, in: $0) } ?? false }
+    func forward(_ request: Request) -> Bool {
+        guard let session = request.connection.forwarding else { return MemberRelay.forward(request, with: self) }
+        return forward(request, in: session)
+    }
 
     private func forward(_ request: Request, in session: ForwardingSession) -> Bool {
         session.releaseHeldHeartbeat()
@@ -51,6 +55,11 @@ final class Forwarder {
                         + "level \(FeatureLevel.forwarding): see martlet cluster status"))
             return true
         }
+        return forwardByRule(request, in: session)
+    }
+
+    /// - Returns: false if the rule of the request's API leaves it to this node's own handler.
+    func forwardByRule(_ request: Request, in session: ForwardingSession) -> Bool {
         guard let rule = router.forwarding(of: request.apiKey), let forward = rule.forward else { return false }
         if rule.carriesMembers { session.carriesMembers = true }
         let partitions = PartitionPlans(request: request, metadata: cluster.metadata, localNode: localNode)

@@ -5,7 +5,7 @@ import KafkaProtocol
 import NIOCore
 import Replication
 
-/// The state of one connection of a single-address listener: its channels to the serving nodes, and its requests on them. Confined to its
+/// The state of one connection whose requests are forwarded: its channels to the serving nodes, and its requests on them. Confined to its
 /// core.
 final class ForwardingSession {
     unowned let forwarder: Forwarder

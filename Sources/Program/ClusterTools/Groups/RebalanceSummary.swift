@@ -10,7 +10,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         var member: String?
         var instance: String?
         var client: String?
-        /// The reason that the client gave (KIP-800).
+        /// The reason that the client gave (KIP-800), or what the coordinator observed.
         var reason: String?
         var milliseconds: Int64?
         /// The cause as a clause, for text output.
@@ -108,7 +108,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         return "\(assigned); reconciled after another \(Self.span(syncMilliseconds))\(last)"
     }
 
-    /// Advice for each cause that triggered at least three rebalances; empty for a stable group.
+    /// Advice for each cause that triggered at least three rebalances; empty for a stable group. It states only what was observed.
     package static func advice(for stories: [RebalanceSummary]) -> [String] {
         var counts: [String: Int] = [:]
         // Joins and leaves have the same advice, so they count together.
@@ -158,18 +158,14 @@ extension RebalanceSummary.Cause {
             switch cause.kind {
             case 1: ("memberJoined", "\(who) joined\(reason)")
             case 2: ("memberLeft", "\(who) left\(reason)")
-            case 3: ("memberRemoved", "an administrator removed \(who)\(reason)")
+            case 3: ("memberRemoved", "another client removed \(who)\(reason)")
             case 4: ("sessionExpired", "\(who) sent no heartbeat for \(span), its session timeout")
             case 5: ("disconnected", "\(who) closed its connection without leaving, and did not come back within \(span)")
             case 6: ("notRejoined", "\(who) did not rejoin within \(span)")
-            case 7: ("notSynced", "\(who) joined, but did not request its assignment within \(span)")
-            case 8:
-                (
-                    "leaderRejoined",
-                    "\(who), the leader, rejoined\(reason.isEmpty ? ", for example because a topic gained partitions" : reason)"
-                )
-            case 9: ("metadataChanged", "\(who) changed its subscription\(reason)")
-            case 10: ("staticReplaced", "\(who) came back with a different subscription")
+            case 7: ("notSynced", "\(who) joined, but did not request its assignment within the rebalance timeout")
+            case 8: ("leaderRejoined", "\(who), the leader, rejoined\(reason.isEmpty ? " and gave no reason" : reason)")
+            case 9: ("metadataChanged", "\(who) changed its subscription or other metadata\(reason)")
+            case 10: ("staticReplaced", "\(who) came back under a new member id\(reason)")
             case 11: ("pendingExpired", "\(who) was given a member id and never used it")
             case 12: ("coordinatorMoved", "another node became the coordinator while the group was rebalancing")
             case 13: ("notRevoked", "\(who) did not revoke its partitions within \(span)")
@@ -193,13 +189,11 @@ extension RebalanceSummary.Cause {
         "sessionExpired":
             "members stop sending heartbeats. Look for long process pauses or network outages, or raise session.timeout.ms",
         "disconnected": "clients exit without leaving the group. Close the consumer on shutdown, or give each a group.instance.id",
-        "notRejoined":
-            "members do not rejoin in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
-        "notRevoked":
-            "members do not revoke in time: they process records for longer than max.poll.interval.ms. Poll fewer records, or raise it",
-        "notSynced": "members join but do not request their assignment: they crash or stall during the rebalance",
+        "notRejoined": "members do not rejoin in time. Check whether they process records for longer than max.poll.interval.ms",
+        "notRevoked": "members do not revoke in time. Check whether they process records for longer than max.poll.interval.ms",
+        "notSynced": "members join but do not request their assignment. Check whether they crash or stall during the rebalance",
         "memberJoined":
             "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
-        "leaderRejoined": "the leader requests new assignments: its topics gain partitions, or its pattern matches new topics",
+        "leaderRejoined": "the leader rejoins of its own accord. Look for the reason in that client's log",
     ]
 }

@@ -99,6 +99,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case assignmentGiven
     /// A generation survived a change of coordinator.
     case generationOutlivedCoordinator
+    /// A member rejoined after it had lost its coordinator, and kept its generation.
+    case followerResumed
+    /// The same for a group leader.
+    case leaderResumed
     /// DescribeGroups matched what the group's members knew.
     case groupDescribed
     /// Offsets outlived their short retention because the group had members.

@@ -29,6 +29,8 @@ final class GroupHistory {
 
     let name: String
     let places: [PartitionPlace]
+    /// Whether the members rejoin when they lose their coordinator.
+    var hasRejoiningMembers = false
     /// Whether the group has a committed offset. If so, it cannot expire, which would restart its generations.
     private(set) var isAnchored = false
     /// The newest generation that any client has seen.
@@ -102,11 +104,15 @@ final class GroupHistory {
     /// A LeaveGroup was acknowledged.
     func left(_ member: String) { gone.insert(member) }
 
-    func joinBegins() { openJoins += 1 }
+    func isLeader(_ member: String, in generation: Int32) -> Bool { leaders[generation] == Self.stable(member) }
 
-    func joinEnds(isKnown: Bool, at now: Int64) {
-        openJoins -= 1
-        joinEndedAt = now
+    /// - Parameter mayRebalance: false for a rejoin that must not disturb the other members.
+    func joinBegins(mayRebalance: Bool) { if mayRebalance { openJoins += 1 } }
+
+    /// - Parameter keptGeneration: the member is still in the generation that it had, so its join is no cause of a rebalance.
+    func joinEnds(mayRebalance: Bool, isKnown: Bool, keptGeneration: Bool, at now: Int64) {
+        if mayRebalance { openJoins -= 1 }
+        if !keptGeneration { joinEndedAt = now }
         if !isKnown { joinLostAt = now }
     }
 
@@ -114,7 +120,7 @@ final class GroupHistory {
     private static let joinEffectMax: Int64 = 10_000_000_000
 
     /// Checks an error that ends the generation of a member that has its assignment. A rebalance needs a cause: a member joined, left or
-    /// missed its heartbeats. A change of coordinator is not a cause.
+    /// missed its heartbeats. A change of coordinator is not a cause, and neither is a rejoin that changes nothing.
     func disturbed(_ member: SimulatedMember, _ code: ErrorCode, _ world: SimulatedWorld) throws(SimulationFailure) {
         guard [.rebalanceInProgress, .illegalGeneration, .unknownMemberId, .fencedInstanceId].contains(code) else { return }
         let now = world.queue.now

@@ -13,6 +13,8 @@ struct GroupTraffic: Sendable {
     var committerPause: Duration = .milliseconds(60)
     /// The probability that a member is static (0...1).
     var staticChance = 0.3
+    /// Whether the members of all groups but the first rejoin when they lose their coordinator, as Sarama and kafka-go do.
+    var hasRejoiningMembers = false
     /// Clients that are the only member of their group and check offsets with a short retention (``OffsetKeeper``).
     var keepers = 1
     /// Clients that create, use and delete groups of their own.
@@ -44,6 +46,7 @@ struct GroupTraffic: Sendable {
         keepers = Int.random(in: 0...1, using: &random)
         admins = Int.random(in: 0...1, using: &random)
         checksHistory = admins > 0 && committers.isMultiple(of: 2)
+        hasRejoiningMembers = members.isMultiple(of: 2)
         sessionMax = .milliseconds([700, 3000].randomElement(using: &random) ?? 3000)
         goingChance = [0, 0.001, 0.005].randomElement(using: &random) ?? 0.001
     }
@@ -53,6 +56,7 @@ struct GroupTraffic: Sendable {
         if hasShareGroups { world.add { index, _ in ShareGroupWorkload(index: index, world: world) } }
         for number in 0..<groups {
             let history = Self.history(of: "members-\(number)", in: world)
+            history.hasRejoiningMembers = hasRejoiningMembers && number > 0
             // The first group uses a client id whose heartbeats the coordinator holds open. All members of a group share one client id.
             let name = number == 0 ? "aiokafka-0.14.0" : "simulated"
             for member in 0..<members {

@@ -101,6 +101,7 @@ final class ClassicGroupTable {
             bare.assignment = []
             let member = LiveMember(bare, imageID: info.id, order: adopted.makeOrder(), idIsUnknownToClient: false, at: now)
             member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
+            if cause.kind == .coordinatorMoved { member.contact.noteCoordinatorChange() }
             adopted.add(member)
             if state.mutant != .sessionNotRebuilt { deadlines.armSession(of: member, in: adopted) }
         }

@@ -26,6 +26,8 @@ final class GroupSession {
 
     private(set) var client: GroupClient
     private var software: ClientSoftware?
+    /// Set if classic members use a direct connection, and might rejoin after NOT_COORDINATOR.
+    var relay: MemberRelay?
     /// The members that have used this connection, the latest last. The length is bounded.
     private(set) var members: [Member] = []
     /// When one of the members last sent a request.
@@ -39,6 +41,7 @@ final class GroupSession {
             isProven: ProvenClients.contain(software, clientID: clientID))
         client.holding = ProvenClients.holding(of: software)
         client.connectedAt = connection.openedAt
+        client.isForwarded = connection.isForwarded
     }
 
     /// A connection's principal does not change once it has sent a group request.

@@ -16,9 +16,12 @@ extension SimulatedMember {
         request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, history.places.subscription) }]
         let newest = history.newest
         let versions: ClosedRange<Int16> = instance != nil ? 5...9 : isOld ? 0...3 : 4...9
-        history.joinBegins()
+        let mayRebalance = resumption != .harmless
+        let resumed = resumption == nil ? nil : generation
+        history.joinBegins(mayRebalance: mayRebalance)
         link.ask(request, versions, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
-            history.joinEnds(isKnown: response != nil, at: world.queue.now)
+            let keptGeneration = response.map { $0.errorCode == .none && $0.generationId == resumed } ?? false
+            history.joinEnds(mayRebalance: mayRebalance, isKnown: response != nil, keptGeneration: keptGeneration, at: world.queue.now)
             let isCurrent = life == self.life
             if isCurrent { isRequesting = false }
             guard let response else { return }
@@ -28,7 +31,9 @@ extension SimulatedMember {
             }
             guard isCurrent, case .joining = state else { return }
             switch response.errorCode {
-            case .none: joined(response)
+            case .none:
+                resumption = keptGeneration ? .harmless : nil
+                joined(response)
             case .memberIdRequired where !isOld && instance == nil && memberID.isEmpty && !response.memberId.isEmpty:
                 memberID = response.memberId
             default: try heed(response.errorCode, "joins")
@@ -42,8 +47,10 @@ extension SimulatedMember {
             state = .syncing([])
             return
         }
+        // A leader that rejoins must compute the same assignment, in whichever order a new coordinator lists the members.
+        let members = history.hasRejoiningMembers ? response.members.sorted { $0.memberId < $1.memberId } : response.members
         state = .syncing(
-            response.members.enumerated().map { number, member in
+            members.enumerated().map { number, member in
                 let partitions = history.places.indices.filter { $0 % response.members.count == number }.map { Int32($0) }
                 return .with {
                     $0.memberId = member.memberId
@@ -71,7 +78,12 @@ extension SimulatedMember {
                 world.saw(.assignmentGiven)
             }
             guard isCurrent, case .syncing = state else { return }
-            guard response.errorCode == .none else { return try heed(response.errorCode, "syncs") }
+            guard response.errorCode == .none else {
+                if resumption == .harmless { try history.disturbed(self, response.errorCode, world) }
+                return try heed(response.errorCode, "syncs")
+            }
+            if resumption != nil { world.saw(history.isLeader(memberID, in: generation) ? .leaderResumed : .followerResumed) }
+            resumption = nil
             owned = partitions
             state = .stable
             try heard(asked, by: node, world)

@@ -18,6 +18,14 @@ final class SimulatedMember: SimulatedClient {
         case stable
     }
 
+    /// How far a member has come that rejoins only because it has lost its coordinator.
+    enum Resumption {
+        /// A group leader has yet to learn whether its rejoin causes a rebalance.
+        case uncertain
+        /// The generation must go on: the member is not the leader, or the coordinator has let it rejoin the generation.
+        case harmless
+    }
+
     private let index: Int
     var random: SeededRandom
     let links: GroupLinks
@@ -33,6 +41,7 @@ final class SimulatedMember: SimulatedClient {
     var memberID = ""
     var generation: Int32 = -1
     var owned: [Int32] = []
+    var resumption: Resumption?
     /// The previous member id and generation.
     private var former: (id: String, generation: Int32)?
     /// The send time of the latest request for which the coordinator confirmed this member's membership in the generation.
@@ -85,7 +94,8 @@ final class SimulatedMember: SimulatedClient {
 
     /// Whether the member is stable in `generation`, and was confirmed after both `moment` and the last time that it closed a connection.
     func isSettled(in generation: Int32, since moment: Int64) -> Bool {
-        guard case .stable = state, self.generation == generation else { return false }
+        let isStable = if case .stable = state { true } else { resumption == .harmless }
+        guard isStable, self.generation == generation else { return false }
         return heardAt > max(moment, links.hungUpAt)
     }
 
@@ -113,6 +123,9 @@ final class SimulatedMember: SimulatedClient {
         case .away: break
         case .joining: join(link, world)
         case .syncing(let assignments): sync(assignments, link, world)
+        case .stable where history.hasRejoiningMembers && link.peer?.node != heardBy:
+            resumption = history.isLeader(memberID, in: generation) ? .uncertain : .harmless
+            state = .joining
         case .stable: work(link, world)
         }
     }
@@ -126,6 +139,7 @@ final class SimulatedMember: SimulatedClient {
         (isRequesting, isBeating) = (false, false)
         (memberID, generation, owned) = ("", -1, [])
         heardBy = nil
+        resumption = nil
         state = .joining
     }
 
@@ -156,6 +170,7 @@ final class SimulatedMember: SimulatedClient {
     func rejoin(keepsID: Bool) {
         noteFormer()
         if !keepsID { memberID = "" }
+        resumption = nil
         state = .joining
     }
 

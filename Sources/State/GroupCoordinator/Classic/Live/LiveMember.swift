@@ -19,6 +19,7 @@ final class LiveMember {
     private var connectedAt = Instant.origin
     /// Set from the close of that connection until the member's next request.
     var loss: ConnectionLoss?
+    var contact = MemberContact()
     /// The purpose of the member's last request.
     private var purpose = Purpose.joining
     /// Whether, after its last rebalance, the member kept using the connection on which it had joined.
@@ -90,6 +91,7 @@ final class LiveMember {
         absence = nil
         lastSeen = now
         sessionDeadline = now + sessionTimeout
+        if purpose == .joining { contact.noteRequest(from: client) }
     }
 
     /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each

@@ -37,7 +37,7 @@ package struct RebalanceCause: Equatable, Sendable {
         case memberJoined = 1
         /// LeaveGroup by the member itself.
         case memberLeft = 2
-        /// LeaveGroup by an admin.
+        /// LeaveGroup by a client with another connection and another client id.
         case memberRemoved = 3
         /// The session timed out. `milliseconds` is the time since the member was last seen.
         case sessionExpired = 4
@@ -47,11 +47,11 @@ package struct RebalanceCause: Equatable, Sendable {
         case notRejoined = 6
         /// The member did not send SyncGroup within the rebalance timeout.
         case notSynced = 7
-        /// The group leader rejoined, for a reason of its own (`detail`) or because its metadata changed, as when a topic grows.
+        /// The group leader rejoined. `detail` is its reason, or the change that the coordinator observed.
         case leaderRejoined = 8
-        /// A member's subscription changed.
+        /// A member's metadata changed: its subscription, or in a classic group also its user data or owned partitions.
         case metadataChanged = 9
-        /// A static member came back under a new id with another subscription.
+        /// A static member came back under a new id, with another subscription or during a rebalance.
         case staticReplaced = 10
         /// A pending member id was never used.
         case pendingExpired = 11
@@ -71,7 +71,7 @@ package struct RebalanceCause: Equatable, Sendable {
     package var member: String
     package var clientID: String
     package var instanceID: String?
-    /// The reason that the client gave (KIP-800), cut to 256 bytes; else empty.
+    /// The reason that the client gave (KIP-800) or what the coordinator observed, cut to 256 bytes; else empty.
     package var detail: String
     package var milliseconds: Int64
 

@@ -33,6 +33,7 @@ extension ClassicProtocol {
         member.touch(from: client, for: .working, at: decision.now)
         member.respondToHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
+        member.contact.noteRequest(from: client)
         switch group.phase {
         case .empty, .preparing:
             group.latestLoss?.noteRejoin(ofMemberConnectedAt: client.connectedAt)

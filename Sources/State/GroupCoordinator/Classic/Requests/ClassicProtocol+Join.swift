@@ -109,6 +109,7 @@ extension ClassicProtocol {
     /// A known member joins again.
     private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let changes = member.info.protocols != join.protocols
+        let isResuming = mayResume(member, in: group, from: join.client)
         member.touch(from: join.client, for: .joining, at: decision.now)
         let cause: RebalanceCause
         switch group.phase {
@@ -117,17 +118,29 @@ extension ClassicProtocol {
             park(join, of: member, group, &decision)
             rebalancer.completeIfReady(group, &decision)
             return
-        case .completing where !changes, .stable where !changes && member.id != group.leader:
+        case .completing where !changes, .stable where !changes && (member.id != group.leader || isResuming):
+            member.contact.isReassigning = member.id == group.leader
             table.deadlines.armSession(of: member, in: group)
             decision.respond(join.reply, group.joinResponse(to: member))
             return
-        case .completing, .stable:
-            cause = RebalanceCause(member.id == group.leader ? .leaderRejoined : .metadataChanged, of: member, reason: join.request.reason)
+        case .completing where member.id == group.leader, .stable where member.id == group.leader:
+            let stated = join.request.reason ?? ""
+            cause = RebalanceCause(.leaderRejoined, of: member, reason: stated.isEmpty && changes ? "its metadata had changed" : stated)
+        case .completing, .stable: cause = RebalanceCause(.metadataChanged, of: member, reason: join.request.reason)
         }
         park(join, of: member, group, &decision)
         rebalancer.beginRebalance(of: group, cause, &decision)
         joinedLast(member, group)
         rebalancer.completeIfReady(group, &decision)
+    }
+
+    /// Whether a group leader's requests may be due to a failover. It then stays in its generation and computes the assignment again, and
+    /// only a different result starts a rebalance. Otherwise a leader rejoins to ask for a rebalance, which it gets at once, as in Kafka.
+    func mayResume(_ member: LiveMember, in group: LiveGroup, from client: GroupClient) -> Bool {
+        guard member.id == group.leader, group.protocolType == ConsumerProtocolBytes.protocolType else { return false }
+        // This is KafkaJS's assignor. That library also rejoins whenever one of its partitions gets another leader.
+        if group.protocolName == "RoundRobinAssigner" { return true }
+        return member.contact.isReassigning || member.contact.wasInterrupted(before: client)
     }
 
     /// Updates the member's protocols and timeouts from the request, and parks the request.

@@ -21,6 +21,9 @@ extension ClassicProtocol {
             decision.respond(reply, .failed(.unknownMemberId))
             return
         }
+        // The previous coordinator may have responded to the JoinGroup. A leader that has skipped the assignment sends none.
+        let isReassigning = mayResume(member, in: group, from: client) && (member.contact.isReassigning || !request.assignments.isEmpty)
+        member.contact.isReassigning = false
         member.touch(from: client, for: .joining, at: decision.now)
         switch group.phase {
         case .empty, .preparing: decision.respond(reply, .failed(.rebalanceInProgress))
@@ -33,6 +36,12 @@ extension ClassicProtocol {
             member.sync = ParkedSync(reply: reply)
             if member.id == group.leader { assign(request, group, syncing, &decision) }
         case .stable:
+            if isReassigning, let logged = table.logged(group.name),
+                let change = AssignmentComparison.difference(of: assignments(in: request, to: group), from: logged)
+            {
+                rebalancer.beginRebalance(of: group, RebalanceCause(.leaderRejoined, of: member, reason: change), &decision)
+                return decision.respond(reply, .failed(.rebalanceInProgress))
+            }
             group.setAwaitsSync(false, of: member)
             let assignment = member.imageID.flatMap { table.logged(group.name)?.members[$0]?.assignment } ?? []
             decision.respond(reply, syncResponse(assignment, of: group))
@@ -56,13 +65,18 @@ extension ClassicProtocol {
         return state.memory.admits(bytes - (state.memory.shard[request.groupId]?.assignments ?? 0), for: request.groupId, by: client)
     }
 
-    private func assign(
-        _ request: SyncGroupRequest, _ group: LiveGroup, _ syncing: LivePhase.Syncing, _ decision: inout GroupDecision
-    ) {
+    private func assignments(in request: SyncGroupRequest, to group: LiveGroup) -> [String: Bytes] {
         var byMember: [String: Bytes] = [:]
         for entry in request.assignments where group.members[entry.memberId] != nil {
             byMember[entry.memberId] = Bytes(entry.assignment.readableBytesView)
         }
+        return byMember
+    }
+
+    private func assign(
+        _ request: SyncGroupRequest, _ group: LiveGroup, _ syncing: LivePhase.Syncing, _ decision: inout GroupDecision
+    ) {
+        let byMember = assignments(in: request, to: group)
         let took = (decision.now - syncing.since).milliseconds
         state.log(.assignment(generation: group.generation, byMember: byMember, syncMilliseconds: took), of: group.name, in: &decision)
         group.phase = .stable(syncing)
