@@ -36,7 +36,7 @@ import Testing
         // Only one of them archives transactions. The mutants of recovery points reach `restoreCut`.
         let rare: Set<Coverage> = [
             .restoreCut,
-            // Few seeds have members that rejoin. `FormerCoordinatorTests` reaches these.
+            // Only later seeds have members that rejoin. `FormerCoordinatorTests` reaches these.
             .followerResumed, .leaderResumed,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]

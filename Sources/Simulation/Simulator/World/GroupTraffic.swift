@@ -46,7 +46,6 @@ struct GroupTraffic: Sendable {
         keepers = Int.random(in: 0...1, using: &random)
         admins = Int.random(in: 0...1, using: &random)
         checksHistory = admins > 0 && committers.isMultiple(of: 2)
-        hasRejoiningMembers = members.isMultiple(of: 2)
         sessionMax = .milliseconds([700, 3000].randomElement(using: &random) ?? 3000)
         goingChance = [0, 0.001, 0.005].randomElement(using: &random) ?? 0.001
     }

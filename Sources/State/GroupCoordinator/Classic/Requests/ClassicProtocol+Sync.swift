@@ -39,7 +39,10 @@ extension ClassicProtocol {
             if isReassigning, let logged = table.logged(group.name),
                 let change = AssignmentComparison.difference(of: assignments(in: request, to: group), from: logged)
             {
-                rebalancer.beginRebalance(of: group, RebalanceCause(.leaderRejoined, of: member, reason: change), &decision)
+                // The partitions of a static member that was replaced meanwhile only seem to be missing.
+                let namesStranger = request.assignments.contains { group.members[$0.memberId] == nil }
+                let reason = namesStranger ? "its assignment named an unknown member" : change
+                rebalancer.beginRebalance(of: group, RebalanceCause(.leaderRejoined, of: member, reason: reason), &decision)
                 return decision.respond(reply, .failed(.rebalanceInProgress))
             }
             group.setAwaitsSync(false, of: member)
