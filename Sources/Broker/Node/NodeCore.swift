@@ -28,7 +28,7 @@ package final class NodeCore: CoreBody {
     let historyRepair: HistoryRepair
     let clusterEpoch: ClusterEpoch
     let archiveFlushes: ArchiveFlushes
-    private let steering: ReplicaSteering
+    let steering: ReplicaSteering
     /// Nil until the node uses the schema registry, and on all cores but the home core. It runs on timers, and needs no turn.
     private(set) var registry: RegistryHost?
     /// Nil until the cluster has a mirrored topic. It runs on timers too.

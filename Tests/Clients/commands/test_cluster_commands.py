@@ -26,6 +26,15 @@ def leaders(cluster: Cluster, topic: str) -> list[int]:
     return [p["leader"] for p in cluster.partitions(topic)]
 
 
+def test_a_transfer_needs_no_automatic_leader_rebalancing(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"auto.leader.rebalance.enable": False})
+    with Wire(cluster.host, cluster.port) as wire:
+        assert wire.create_topic("t", 3, replicas=3) == 0
+    cluster.wait_healthy()
+    run_cluster(cluster, "transfer", "--to", "3", "--topic", "t")
+    until("node 3 leads all partitions", lambda: leaders(cluster, "t") == [3, 3, 3])
+
+
 @pytest.mark.timeout(180)
 def test_leaderships_go_where_they_are_sent_and_stay(new_cluster):
     cluster = new_cluster()

@@ -5,12 +5,12 @@ import KafkaMessages
 import KafkaProtocol
 import PeerCalls
 
-/// ElectLeaders, v0-v2: waits until partitions are led by their preferred replica (KIP-460).
+/// ElectLeaders, v0-v2: transfers partitions to their preferred replicas (KIP-460).
 ///
 /// - v1: the election type. v2: flexible.
 ///
-/// Leadership returns to the preferred replica automatically within a second or two, so the request starts nothing. For unclean elections
-/// see ``UncleanElection``.
+/// The handler asks the present leaders to transfer, and waits for the result. A request for all partitions also returns the coordinators,
+/// which in Kafka are leaders of partitions. For unclean elections see ``UncleanElection``.
 struct ElectLeadersHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
@@ -25,6 +25,8 @@ struct ElectLeadersHandler: RequestHandler {
     private typealias Place = UncleanElection.Place
 
     private static let retry: Duration = .milliseconds(50)
+    /// The leaders are asked again at this interval, because a request can be lost and a leader can change.
+    private static let repeatInterval: Duration = .seconds(1)
 
     static func admit(_ message: inout ElectLeadersRequest, for access: Access) -> Admission<ElectLeadersResponse> {
         let asked = message.topicPartitions ?? []
@@ -39,7 +41,8 @@ struct ElectLeadersHandler: RequestHandler {
         let listsAll = message.topicPartitions != nil
         let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
         if message.electionType == 0 {
-            finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, request)
+            if !listsAll { requestTransfers(of: cluster.metadata.coordinators.flatMap(\.groups)) }
+            finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, transferAt: runtime.now, request)
         } else {
             UncleanElection(
                 places, within: wait, runtime: runtime, localNode: localNode, liveCluster: liveCluster, peerClient: peerClient,
@@ -92,16 +95,34 @@ struct ElectLeadersHandler: RequestHandler {
         return liveCluster.leader(of: partition.group)?.node == wanted ? .electionNotNeeded : .none
     }
 
-    ///
-    /// - Parameter listsAll: whether the response also lists the partitions that needed no election.
+    private func requestTransfers(of groups: [RaftGroupID]) {
+        var led: [NodeID: [RaftGroupID]] = [:]
+        for (group, leader) in zip(groups, liveCluster.leaders(of: groups)) {
+            if let leader { led[leader.node, default: []].append(group) }
+        }
+        for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
+            // The result shows in the table of leaders.
+            _ = peerClient.send(LedGroupsCall(groups: groups, electsPreferred: true), to: node) { _ in }
+        }
+    }
+
+    /// - Parameters:
+    ///   - listsAll: whether the response also lists the partitions that needed no election.
+    ///   - transferAt: when to ask the leaders next.
     private func finish(
-        _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, _ request: Request
+        _ places: [Place], _ before: [ErrorCode], listsAll: Bool, until deadline: Instant, transferAt: Instant, _ request: Request
     ) {
         let now = zip(places, before).map { place, code in code == .none ? state(of: place) : code }
+        let isDue = runtime.now >= transferAt
+        if isDue {
+            let open = zip(places, now).filter { $0.1 == .none }
+            requestTransfers(of: open.compactMap { place, _ in cluster.metadata.partition(place.topic, place.index)?.group })
+        }
+        let nextTransfer = isDue ? runtime.now + Self.repeatInterval : transferAt
         let isOpen = zip(before, now).contains { $0 == .none && $1 == .none }
         guard !isOpen || runtime.now >= deadline else {
             _ = runtime.setTimer(at: runtime.now + Self.retry) {
-                finish(places, before, listsAll: listsAll, until: deadline, request)
+                finish(places, before, listsAll: listsAll, until: deadline, transferAt: nextTransfer, request)
             }
             return
         }

@@ -135,6 +135,7 @@ struct PeerHandlers: Sendable {
     }
 
     private func findLedGroups(_ call: LedGroupsCall, respond: @escaping Respond<LedGroupsCall>) {
+        if call.electsPreferred { for core in cores { core.post { $0.steering.electPreferredLeaders(of: call.groups) } } }
         gather(from: replicationCores, { core in call.groups.filter(core.isLed) }, done: { respond($0.flatMap { $0 }) })
     }
 

@@ -35,7 +35,7 @@ final class ReplicaSteering: CoreService {
     private let sliceSize: Int
     private var agenda: SteeringAgenda
     private var laggingReplicas: LaggingReplicaAnnouncer
-    private var returnDelay: ReturnDelay
+    private var returns: LeaderReturns
     private var next: Instant
     /// Those of the last round.
     private var circumstances: Circumstances?
@@ -56,7 +56,7 @@ final class ReplicaSteering: CoreService {
         self.laggingReplicas = laggingReplicas
         sliceSize = max(1, context.limits.raft.groupsPerTurn)
         agenda = SteeringAgenda(sliceSize: sliceSize)
-        returnDelay = ReturnDelay(context.configuration.leaderReturnDelay)
+        returns = LeaderReturns(context)
         next = now
     }
 
@@ -70,14 +70,14 @@ final class ReplicaSteering: CoreService {
             resigning == nil
         else { return nil }
         for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
-        for group in context.replication.newlyLed where returnDelay.isEnabled {
-            if let preferred = wantedMembers(of: group, context.gateway.metadata)?.leader { returnDelay.restart(for: preferred, at: now) }
+        for group in context.replication.newlyLed {
+            returns.noteTakeover(of: group, preferred: wantedMembers(of: group, context.gateway.metadata)?.leader, at: now)
         }
         let isPresenceNew = circumstances?.presenceVersion != context.replication.presenceVersion
         if hasTakenOverDegradedGroup { reportTakeovers(context.gateway.metadata, at: now) }
         guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
         let image = context.gateway.metadata
-        returnDelay.note(living: context.liveCluster.living, at: now)
+        returns.observe(at: now)
         let renewed = renewedNodes(image)
         let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)
         steer(controlGroups + agenda.takeSlice(), image, renewed: renewed, onlyReports: false)
@@ -88,6 +88,14 @@ final class ReplicaSteering: CoreService {
             next = now + Self.interval * max(1, agenda.roundSize / sliceSize / Self.slicesPerInterval)
         }
         return next
+    }
+
+    /// Returns those of the Raft groups that this core leads to their preferred leaders, in the next rounds.
+    func electPreferredLeaders(of groups: [RaftGroupID]) {
+        for group in groups where context.replication.isLed(group) {
+            returns.requestElection(in: group, at: context.environment.clock.now)
+            if group.isPartition { agenda.watch(group) }
+        }
     }
 
     private func renewedNodes(_ image: MetadataImage) -> Set<NodeID> {
@@ -111,6 +119,7 @@ final class ReplicaSteering: CoreService {
 
     private func endRound(_ image: MetadataImage, at now: Instant) {
         laggingReplicas.announce(context.replication.lacking, context, at: now)
+        returns.forgetExpiredRequests(at: now)
         if context.isHome { carryOutPlan(image) }
         guard !hasAssignedReplicas else { return }
         let hasSurplus = movedReplicas.removeUnneeded(image)
@@ -150,14 +159,16 @@ final class ReplicaSteering: CoreService {
             replication.look(for: wanted.voters, of: group, renewed: renewed)
             guard !onlyReports, handOversLeft > 0 else { continue }
             var target = wanted
-            if let leader = wanted.leader, returnDelay.holdsBack(leader, at: now) { target.leader = nil }
+            if let leader = wanted.leader, !returns.allows(group, to: leader, at: now) { target.leader = nil }
             switch replication.steer(group, toward: target, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOversLeft -= 1
             case .arrived where image.moves[group] != nil: arrived[group] = wanted.voters.map(\.node)
             // A preferred leader that is up may still have to catch up. So may a lagging replica, and its group may then fall asleep
             // before any round has seen it awake.
-            case .arrived: isSettled = !(wanted.leader.map(living.contains) ?? false) && replication.lacking[group] == nil
+            case .arrived:
+                let awaitsLeader = returns.isExpected(of: group) && wanted.leader.map(living.contains) ?? false
+                isSettled = !awaitsLeader && replication.lacking[group] == nil
             }
         }
         if !arrived.isEmpty { reportArrivals(arrived) }

@@ -127,17 +127,22 @@ package struct LedGroupsCall: PeerCall {
     package static let failsWithNode = false
 
     package var groups: [RaftGroupID]
+    /// Whether the node should also transfer them to their preferred leaders. Releases that ignore the field always do that.
+    package var electsPreferred: Bool
 
-    package init(groups: [RaftGroupID]) {
+    package init(groups: [RaftGroupID], electsPreferred: Bool = false) {
         self.groups = groups
+        self.electsPreferred = electsPreferred
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let groups = try [RaftGroupID](from: &reader)
-        self.init(groups: groups)
+        let electsPreferred = try reader.isAtEnd ? false : Bool(from: &reader)
+        self.init(groups: groups, electsPreferred: electsPreferred)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.groups.write(to: &writer)
+        if self.electsPreferred != false { self.electsPreferred.write(to: &writer) }
     }
 }

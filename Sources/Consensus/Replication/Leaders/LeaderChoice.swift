@@ -55,6 +55,23 @@ public struct LeaderChoice {
         replicas.filter { $0 == replicas.first || core.presence.isHere($0) }.min { core.ranking.rank(of: $0) < core.ranking.rank(of: $1) }
     }
 
+    /// Starts an election if the lost node led the Raft group.
+    func noteLoss(of node: NodeID, in replica: Replica) {
+        guard replica.raft.leader?.node == node else { return replica.raft.reportUnreachable(node) }
+        core.ranking.lostLeaders.insert(node)
+        core.elect(replica)
+    }
+
+    /// The nodes whose processes have exited while they led a Raft group of this core, since the last call. A node that stops gracefully
+    /// has transferred its leaderships. An unresponsive one may only be overloaded, so it counts only once it refuses connections.
+    public func takeCrashedLeaders() -> [NodeID] {
+        let leaders = core.ranking.lostLeaders
+        guard !leaders.isEmpty else { return [] }
+        let silent = core.nodes.silent()
+        core.ranking.lostLeaders = leaders.intersection(silent)
+        return leaders.subtracting(silent).filter(core.nodes.isLost).sorted()
+    }
+
     /// Sets how a member on this node behaves, from the present state of the disks and the group.
     func adapt(_ replica: Replica) {
         replica.raft.defersToOthers = core.ranking.shuns(core.voter.node, in: replica.configuration, core.presence)

@@ -24,6 +24,8 @@ struct LeaderRanking {
     var configured: [NodeID: LeaderRank] = [:]
     /// The nodes whose disks are slow or cannot be written.
     var sick: [NodeID: LeaderRank] = [:]
+    /// The nodes that were lost while they led a Raft group, until it is known whether they have crashed.
+    var lostLeaders: Set<NodeID> = []
 
     func rank(of node: NodeID) -> LeaderRank { max(configured[node] ?? .suited, sick[node] ?? .suited) }
 

@@ -15,7 +15,7 @@ extension ReplicationCore {
         presenceChanged()
         for group in groups {
             guard let replica = replicas[group] else { continue }
-            if replica.raft.leader?.node == node { elect(replica) } else { replica.raft.reportUnreachable(node) }
+            LeaderChoice(self).noteLoss(of: node, in: replica)
         }
     }
 

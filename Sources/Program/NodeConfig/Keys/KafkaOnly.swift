@@ -65,7 +65,7 @@ enum KafkaOnly {
     private static let names = Set(
         """
         add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
-        auto.leader.rebalance.enable broker.heartbeat.interval.ms broker.id.generation.enable
+        broker.heartbeat.interval.ms broker.id.generation.enable
         control.plane.listener.name controlled.shutdown.enable controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms
         controller.listener.names controller.quorum.append.linger.ms controller.quorum.auto.join.enable
         controller.quorum.election.backoff.max.ms controller.quorum.election.timeout.ms controller.quorum.fetch.timeout.ms

@@ -1,4 +1,5 @@
 import Environment
+import Node
 import SimulatedDisk
 
 /// The parameters of one simulation: cluster size, limits, workload and faults. Drawn from the seed, so that each seed tests a different
@@ -47,6 +48,8 @@ struct Profile: Sendable {
     /// How long a node stays down, at most.
     var downMax: Duration = .seconds(2)
     var pauseMax: Duration = .seconds(2)
+    /// See `NodeConfiguration.crashBackoff`. Without it, leaderships return after every crash, so more transfers meet faults.
+    var crashBackoff = Duration.zero
 
     /// The probability that a frame is lost.
     var loss = 0.0
@@ -97,6 +100,14 @@ struct Profile: Sendable {
         traffic.carrying = .never
         limits.forwarding.windowBytes = seed.isMultiple(of: 2) ? 8 << 20 : 20_000
         limits.forwarding.fetchBytesMax = seed.isMultiple(of: 3) ? 10_000 : 8 << 20
+    }
+
+    /// What the configurations of all nodes begin with.
+    func nodeConfiguration(seed: UInt64) -> NodeConfiguration {
+        var configuration = NodeConfiguration()
+        configuration.limits = limits
+        configuration.crashBackoff = seed % 23 == 22 ? max(crashBackoff, .milliseconds(250)) : crashBackoff
+        return configuration
     }
 
     /// The broker settings of all nodes that depend on the profile.

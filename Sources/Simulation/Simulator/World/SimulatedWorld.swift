@@ -124,10 +124,9 @@ final class SimulatedWorld {
         let voters = everybody.map { VoterID(node: $0, directory: identity.next()) }
         self.random = random
         for index in 0..<profile.nodes {
-            var configuration = NodeConfiguration()
+            var configuration = profile.nodeConfiguration(seed: seed)
             configuration.id = voters[index].node
             configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node-\(index + 1)", port: 9092)]
-            configuration.limits = profile.limits
             if profile.traffic.guests > 0 { configuration.authorization = Guest.authorization }
             configuration.firstVoters = voters
             configuration.newDirectoryID = voters[index].directory

@@ -171,6 +171,9 @@ extension BrokerConfigs {
         "Bytes of memory for the keys of the log that is being compacted, about 50 per key. A log with more keys is compacted in several passes."
     )
     package static let logCleanerEnable = start("log.cleaner.enable", .boolean, "true", .any, "Whether logs are compacted.")
+    package static let autoLeaderRebalanceEnable = live(
+        "auto.leader.rebalance.enable", .boolean, "true", .any,
+        "Whether leaderships return to their preferred leaders automatically. If not, they return only on an ElectLeaders request.")
     package static let replicaLagTimeMax = start(
         "replica.lag.time.max.ms", .milliseconds(.long), milliseconds(RaftLimits().lagTimeMax),
         "How long a replica may lack a record and still be in sync. Writes never wait for it: they need only a majority of the replicas.")

@@ -55,6 +55,7 @@ extension BrokerConfigs {
     ]
 
     private static let replication: [ConfigDefinition] = [
+        autoLeaderRebalanceEnable.definition,
         replicaLagTimeMax.definition, leaderThrottledRate.definition, followerThrottledRate.definition, catchUpRate.definition,
     ]
 

@@ -159,6 +159,7 @@ import TransactionCoordinator
         try expectRequest(MemberReportsCall(groups: Self.groups), "83", Self.groupBytes)
         try expectRequest(RefoundGroup(group: RaftGroupID(4), after: Term(5)), "84", "0000000000000004", "0000000000000005")
         try expectRequest(LedGroupsCall(groups: Self.groups), "86", Self.groupBytes)
+        try expectRequest(LedGroupsCall(groups: Self.groups, electsPreferred: true), "86", Self.groupBytes, "01")
         let last = LogPosition(index: LogIndex(9), term: Term(2))
         let reports = [MemberReport(group: RaftGroupID(4), member: Self.voter, voters: [Self.voter], last: last, isLed: true)]
         try expectResponse(

@@ -20,7 +20,7 @@ struct ActivateNode: AsyncParsableCommand {
         try await cluster.withClient { client in
             try await client.alterNodeConfigs(node, [ConfigChange(key: BrokerConfigs.nodeState.name, value: nil)])
             try NodeChange(node: node, state: "active").report(
-                output, "node \(node) is active again: it gets its leaderships back within seconds")
+                output, "node \(node) is active again: it can lead partitions")
         }
     }
 }

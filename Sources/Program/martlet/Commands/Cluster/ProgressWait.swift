@@ -7,12 +7,13 @@ enum ProgressWait {
     /// Waits until `count` returns 0.
     /// - Parameter timeout: seconds.
     static func wait(
-        _ what: String, _ client: KafkaClient, timeout: Double, count: (ClusterView) -> Int
+        _ what: String, _ client: KafkaClient, timeout: Double, count: (ClusterView) async throws -> Int
     ) async throws {
         let began = ContinuousClock.now
         var last: Int?
         while true {
-            let left = count(try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) })
+            let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
+            let left = try await count(view)
             if left == 0 { return }
             if left != last { Console.note("remaining \(what): \(left)") }
             last = left

@@ -65,9 +65,11 @@ struct TransferLeaders: AsyncParsableCommand {
                 try await client.preflight(note: Console.note) { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
                 try await client.moveReplicas(plan.moves)
                 try await ProgressWait.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
-                    view.topics.reduce(0) { left, topic in
-                        left + topic.partitions.count { plan.moves[TopicPartition(topic.name, $0.index)] != nil && $0.leader != to }
-                    }
+                    let left = view.topics.flatMap { topic in
+                        topic.partitions.filter { $0.leader != to }.map { TopicPartition(topic.name, $0.index) }
+                    }.filter { plan.moves[$0] != nil }
+                    try await PreferredElection.request(for: left, client)
+                    return left.count
                 }
             }
             let result = Result(
