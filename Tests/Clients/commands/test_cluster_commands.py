@@ -26,13 +26,17 @@ def leaders(cluster: Cluster, topic: str) -> list[int]:
     return [p["leader"] for p in cluster.partitions(topic)]
 
 
-def test_a_transfer_needs_no_automatic_leader_rebalancing(new_cluster: Callable[..., Cluster]) -> None:
+def test_transfers_drains_and_reassignments_need_no_automatic_leader_rebalancing(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(config={"auto.leader.rebalance.enable": False})
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("t", 3, replicas=3) == 0
     cluster.wait_healthy()
     run_cluster(cluster, "transfer", "--to", "3", "--topic", "t")
     until("node 3 leads all partitions", lambda: leaders(cluster, "t") == [3, 3, 3])
+    cluster.nodes[0].martlet("topics", "reassign", "t:0", "--replicas", "1,2")
+    until("the removed leader is replaced", lambda: leaders(cluster, "t")[0] in (1, 2))
+    run_cluster(cluster, "drain", "3")
+    until("node 3 leads nothing", lambda: set(leaders(cluster, "t")) <= {1, 2})
 
 
 @pytest.mark.timeout(180)

@@ -83,7 +83,7 @@ def measure_failovers(cluster: Cluster, group: Group, rounds: int, pause: float)
         pauses += [longest_pause(member, killed_at) for member in members]
         victim.start()
         cluster.wait_healthy()
-        time.sleep(5)  # the node takes its leaderships back
+        time.sleep(5)  # After its first crash, the node takes its leaderships back.
     lost = sum(len(event["parts"]) for member in members for event in member.all("revoked", "lost") if event["t"] > began)
     report(group.library, "commits resume after the coordinator is killed", pauses, partitions_lost=lost)
 
