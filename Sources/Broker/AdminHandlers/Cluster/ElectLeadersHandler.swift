@@ -27,6 +27,8 @@ struct ElectLeadersHandler: RequestHandler {
     private static let retry: Duration = .milliseconds(50)
     /// The leaders are asked again at this interval, because a request can be lost and a leader can change.
     private static let repeatInterval: Duration = .seconds(1)
+    /// Leaders transfer many partitions gradually. The wait ends before the Java client's default request timeout.
+    private static let transferWaitMax: Duration = .seconds(25)
 
     static func admit(_ message: inout ElectLeadersRequest, for access: Access) -> Admission<ElectLeadersResponse> {
         let asked = message.topicPartitions ?? []
@@ -39,11 +41,12 @@ struct ElectLeadersHandler: RequestHandler {
             return request.respond(ElectLeadersResponse.with { $0.errorCode = .policyViolation })
         }
         let listsAll = message.topicPartitions != nil
-        let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
         if message.electionType == 0 {
+            let wait = min(.milliseconds(Int64(max(0, message.timeoutMs))), Self.transferWaitMax)
             if !listsAll { requestTransfers(of: cluster.metadata.coordinators.flatMap(\.groups)) }
             finish(places, places.map { state(of: $0) }, listsAll: listsAll, until: runtime.now + wait, transferAt: runtime.now, request)
         } else {
+            let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
             UncleanElection(
                 places, within: wait, runtime: runtime, localNode: localNode, liveCluster: liveCluster, peerClient: peerClient,
                 cluster: cluster
@@ -101,8 +104,9 @@ struct ElectLeadersHandler: RequestHandler {
             if let leader { led[leader.node, default: []].append(group) }
         }
         for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
-            // The result shows in the table of leaders.
-            _ = peerClient.send(LedGroupsCall(groups: groups, electsPreferred: true), to: node) { _ in }
+            // The result shows in the table of leaders, so nothing waits for the response.
+            let stopWaiting = peerClient.send(LedGroupsCall(groups: groups, electsPreferred: true), to: node) { _ in }
+            stopWaiting()
         }
     }
 

@@ -29,7 +29,7 @@ struct LeaderReturns {
             let wait = backoff.noteCrash(of: node)
             guard wait > .zero, isAutomatic, context.isHome else { continue }
             context.environment.log(
-                .info, "node \(node) has crashed again: it gets its leaderships back after it has been up for \(wait.milliseconds) ms")
+                .info, "node \(node) was lost again: it gets its leaderships back after it has been up for \(wait.milliseconds) ms")
         }
         let living = context.liveCluster.living
         backoff.note(living: living, at: now)

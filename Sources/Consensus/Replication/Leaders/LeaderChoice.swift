@@ -62,7 +62,7 @@ public struct LeaderChoice {
         core.elect(replica)
     }
 
-    /// The nodes whose processes have exited while they led a Raft group of this core, since the last call. A node that stops gracefully
+    /// The nodes whose connections have closed while they led a Raft group of this core, since the last call. A node that stops gracefully
     /// has transferred its leaderships. An unresponsive one may only be overloaded, so it counts only once it refuses connections.
     public func takeCrashedLeaders() -> [NodeID] {
         let leaders = core.ranking.lostLeaders

@@ -9,8 +9,9 @@ package enum PreferredElection {
     private static let partitionsMax = 1000
 
     /// Does not wait for the transfers. The caller watches the leaders, and repeats the call for the partitions that remain.
-    package static func request(for partitions: [TopicPartition], _ client: KafkaClient) async throws(KafkaClientError) {
-        guard !partitions.isEmpty else { return }
+    /// - Parameter leader: the partitions' present leader. Another node may run a release that does not pass the request on.
+    package static func request(for partitions: [TopicPartition], ledBy leader: Int32, _ client: KafkaClient) async throws(KafkaClientError)
+    {
         let byTopic = Dictionary(grouping: partitions.prefix(partitionsMax), by: \.topic)
         let request = ElectLeadersRequest.with { request in
             request.timeoutMs = 0
@@ -19,7 +20,7 @@ package enum PreferredElection {
             }
         }
         try await client.retrying { () async throws(KafkaClientError) in
-            let code = try await client.send(request, to: .any).errorCode
+            let code = try await client.send(request, to: .node(leader)).errorCode
             guard code.isNone else { throw .refused(code, about: "leader election", detail: nil) }
         }
     }

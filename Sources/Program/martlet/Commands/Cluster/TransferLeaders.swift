@@ -6,7 +6,7 @@ struct TransferLeaders: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer", abstract: "Transfer the leadership of partitions to a node.",
         discussion: """
-            The node must have a replica of each partition. It becomes their preferred leader, so it leads them whenever it is up. \
+            The node must have a replica of each partition. It becomes their preferred leader, so they normally return to it after a restart. \
             No records move, and clients keep working. Select a topic, some of its partitions, or the partitions that another node \
             leads. To move all leadership off a node before you stop it, use `martlet cluster drain`.
 
@@ -65,11 +65,17 @@ struct TransferLeaders: AsyncParsableCommand {
                 try await client.preflight(note: Console.note) { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
                 try await client.moveReplicas(plan.moves)
                 try await ProgressWait.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
-                    let left = view.topics.flatMap { topic in
-                        topic.partitions.filter { $0.leader != to }.map { TopicPartition(topic.name, $0.index) }
-                    }.filter { plan.moves[$0] != nil }
-                    try await PreferredElection.request(for: left, client)
-                    return left.count
+                    var left: [Int32?: [TopicPartition]] = [:]
+                    for topic in view.topics {
+                        for partition in topic.partitions where partition.leader != to {
+                            let place = TopicPartition(topic.name, partition.index)
+                            if plan.moves[place] != nil { left[partition.leader, default: []].append(place) }
+                        }
+                    }
+                    for case (let leader?, let places) in left where view.broker(leader) != nil {
+                        try await PreferredElection.request(for: places, ledBy: leader, client)
+                    }
+                    return left.values.reduce(0) { $0 + $1.count }
                 }
             }
             let result = Result(
