@@ -138,7 +138,7 @@ func groupMember() {
 	<-mayJoin
 	tell("joining", nil)
 	config := kafka.ReaderConfig{
-		Brokers: []string{o.Bootstrap}, GroupID: o.Group, Topic: o.Topic,
+		Brokers: strings.Split(o.Bootstrap, ","), GroupID: o.Group, Topic: o.Topic,
 		MinBytes: 1, MaxBytes: 1 << 20, MaxWait: 100 * time.Millisecond,
 		Logger: log.New(&logged{}, "", 0), ErrorLogger: log.New(complaints{}, "", 0),
 	}
