@@ -33,7 +33,7 @@ def test_transfers_drains_and_reassignments_need_no_automatic_leader_rebalancing
     cluster.wait_healthy()
     run_cluster(cluster, "transfer", "--to", "3", "--topic", "t")
     until("node 3 leads all partitions", lambda: leaders(cluster, "t") == [3, 3, 3])
-    cluster.nodes[0].martlet("topics", "reassign", "t:0", "--replicas", "1,2")
+    cluster.nodes[0].martlet("topics", "reassign", "t:0", "--replicas", "1,2", "--allow-lower-fault-tolerance")
     until("the removed leader is replaced", lambda: leaders(cluster, "t")[0] in (1, 2))
     run_cluster(cluster, "drain", "3")
     until("node 3 leads nothing", lambda: set(leaders(cluster, "t")) <= {1, 2})
