@@ -66,7 +66,7 @@ extension ConsumerGroups {
             return classic.liveness.connectionClosed(connection, member: id, of: name, at: closedAt, isProxied: isProxied)
         }
         guard let member = group.members[id], member.connection?.id == connection, member.loss == nil else { return }
-        member.holdTolerance.noteClose()
+        member.holdTolerance.noteClose(of: connection)
         member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
     }
 

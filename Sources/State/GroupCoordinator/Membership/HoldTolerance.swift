@@ -1,12 +1,14 @@
+import Environment
+
 /// Whether a member waits for the response to a held heartbeat.
 ///
 /// A client does not report its request timeout, so the coordinator learns of a short one only when the client hangs up. A connection that
 /// breaks looks the same. That member then learns of changes at its next heartbeat, as it would with Kafka.
 struct HoldTolerance {
-    private enum State {
+    private enum State: Equatable {
         case idle
-        /// The member's last request was a heartbeat that was held. The hold may be over, but the response may have come too late.
-        case held
+        /// The member's last request on this connection was a held heartbeat. If the hold is over, the response may have come too late.
+        case held(ConnectionID)
         case abandoned
     }
 
@@ -15,14 +17,19 @@ struct HoldTolerance {
     /// False once the member has hung up on a held heartbeat.
     var allowsHold: Bool { state != .abandoned }
 
-    mutating func noteHold() { if state == .idle { state = .held } }
+    mutating func noteHold(on connection: ConnectionID) { if allowsHold { state = .held(connection) } }
 
-    /// - Parameter abandonsHold: the request came on a new connection, while a heartbeat is still held on the old one. The news of a close
-    ///   can arrive after the client has reconnected, or never.
-    mutating func noteRequest(abandonsHold: Bool) {
-        if state == .held { state = abandonsHold ? .abandoned : .idle }
+    /// - Parameter replacesHold: the request takes the place of a heartbeat that is still held. On another connection, that means that the
+    ///   member has hung up: the news of a close can arrive late, or never. A commit proves nothing, because a producer may have sent it.
+    mutating func noteRequest(on connection: ConnectionID, replacesHold: Bool) {
+        guard case .held(let holding) = state else { return }
+        if holding == connection {
+            state = .idle
+        } else if replacesHold {
+            state = .abandoned
+        }
     }
 
-    /// The client has closed the connection of the member's last request.
-    mutating func noteClose() { if state == .held { state = .abandoned } }
+    /// The client has closed a connection that the member used.
+    mutating func noteClose(of connection: ConnectionID) { if state == .held(connection) { state = .abandoned } }
 }

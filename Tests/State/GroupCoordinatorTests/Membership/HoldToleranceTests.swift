@@ -53,6 +53,22 @@ import Testing
         #expect(isHeld(member))
     }
 
+    /// A transaction's offsets come on the producer's connection.
+    @Test(arguments: [false, true]) func aCommitOnAnotherConnectionNeitherIsNorHidesAHangUp(hangsUp: Bool) {
+        let member = classicMembers()[0]
+        let own = member.client.connection
+        #expect(isHeld(member))
+        member.client.connection = ConnectionID(core: 0, serial: 50)
+        #expect(member.commitRefusal() == nil)
+        member.client.connection = own
+        if hangsUp {
+            member.disconnect()
+            member.client.connection = ConnectionID(core: 0, serial: 99)
+        }
+        coordinator.advance(.seconds(3))
+        #expect(isHeld(member) == !hangsUp)
+    }
+
     @Test func aMemberThatIsNoLongerHeldLearnsOfADeathDuringTheGracePeriod() {
         let members = classicMembers()
         #expect(isHeld(members[0]))

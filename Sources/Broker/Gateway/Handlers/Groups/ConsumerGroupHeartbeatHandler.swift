@@ -105,6 +105,8 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     /// node that is no longer the coordinator forwards it as a LeaveGroup.
     private func leave(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
         let (version, client) = (request.version, request.groupSession.client)
+        // librdkafka sends its leave without waiting for the held heartbeat, so that one has not timed out.
+        request.groupSession.hasRepeatedHeartbeat = false
         disconnects.forgetMembers([message.memberId], of: message.groupId, in: request.groupSession)
         coordinatorClient.onGroup(message.groupId, for: nil) { groups, reply, decision in
             groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: false, reply: reply, &decision)

@@ -86,7 +86,7 @@ final class LiveMember {
     func touch(from client: GroupClient, for purpose: Purpose, at now: Instant) {
         if purpose == .working, self.purpose == .joining { keepsConnection = client.connection == connection }
         if purpose == .joining { lastStep = now }
-        holdTolerance.noteRequest(abandonsHold: heartbeat != nil && client.connection != connection)
+        holdTolerance.noteRequest(on: client.connection, replacesHold: false)
         isProven = client.isProven
         hearsAtOnce = isProven && holdTolerance.allowsHold
         self.purpose = purpose

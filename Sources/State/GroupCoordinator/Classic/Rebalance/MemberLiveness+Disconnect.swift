@@ -6,10 +6,10 @@ import KafkaProtocol
 extension MemberLiveness {
     /// Notes a close at once, before anything is known about the client.
     func connectionClosed(_ connection: ConnectionID, member id: String, of name: String, at closedAt: Instant, isProxied: Bool) {
+        table.live[name]?.members[id]?.holdTolerance.noteClose(of: connection)
         guard let group = table.live[name], let member = group.members[id], member.connection == connection, member.livesOnItsConnection,
             member.loss == nil
         else { return }
-        member.holdTolerance.noteClose()
         member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
     }
 

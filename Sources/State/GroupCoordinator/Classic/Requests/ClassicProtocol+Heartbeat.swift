@@ -30,6 +30,7 @@ extension ClassicProtocol {
             decision.respond(reply, HeartbeatResponse(.illegalGeneration))
             return
         }
+        member.holdTolerance.noteRequest(on: client.connection, replacesHold: member.heartbeat != nil)
         member.touch(from: client, for: .working, at: decision.now)
         member.respondToHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
@@ -46,7 +47,7 @@ extension ClassicProtocol {
             }
             let until = decision.now + hold
             member.heartbeat = ParkedHeartbeat(reply: reply, until: until)
-            member.holdTolerance.noteHold()
+            member.holdTolerance.noteHold(on: client.connection)
             table.deadlines.armHold(of: member, until: until, in: group)
         }
     }

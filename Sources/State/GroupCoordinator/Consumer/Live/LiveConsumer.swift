@@ -45,7 +45,7 @@ final class LiveConsumer {
 
     /// Call when a request arrives, before the member's held heartbeat is released.
     func noteRequest(from client: GroupClient) {
-        holdTolerance.noteRequest(abandonsHold: held != nil && client.connection != connection?.id)
+        holdTolerance.noteRequest(on: client.connection, replacesHold: held != nil)
     }
 
     /// Records a request that renews the session.
@@ -141,7 +141,7 @@ final class LiveConsumerGroup {
     func hold(_ heartbeat: LiveConsumer.Held, of member: LiveConsumer) {
         invariant(member.held == nil, "a member has at most one held heartbeat")
         member.held = heartbeat
-        member.holdTolerance.noteHold()
+        if let connection = member.connection { member.holdTolerance.noteHold(on: connection.id) }
         heldHeartbeats += 1
     }
 
