@@ -167,7 +167,10 @@ package final class NodeCore: CoreBody {
 
     /// Transfers this core's leaderships, because the node is about to stop.
     /// - Returns: the number of Raft groups that still wait for another leader.
-    package func resign() -> Int { steering.resign() }
+    package func resign() -> Int {
+        gateway.endMemberRelays()
+        return steering.resign()
+    }
 
     /// Passes a committed change of the metadata to the services.
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {

@@ -150,6 +150,10 @@ package final class GatewayCore {
         return runtime.endTurn(nextBy: deadline)
     }
 
+    /// Call before a stopping node transfers its leaderships. Its members then get NOT_COORDINATOR while they are still connected.
+    /// Sarama and KafkaJS would not look for another coordinator after a broken connection.
+    package func endMemberRelays() { forwarder.relaysMembers = false }
+
     /// Begins to stop: reads no further requests, responds to long polls, and closes each connection after its last response.
     package func drain() {
         connections.drain(.shutdown)

@@ -16,6 +16,8 @@ final class Forwarder {
     private let workers: RequestWorkers
     private let router: Router
     private let decodingLimits: DecodingLimits
+    /// False once the node is about to stop.
+    var relaysMembers = true
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, forwardingPeers: ForwardingPeers, pauses: PauseWatch,

@@ -6,7 +6,7 @@ import KafkaProtocol
 /// Lets a former coordinator go on serving the classic members of one direct connection, by forwarding their requests. Sarama, kafka-go,
 /// KafkaJS and ruby-kafka would give up their partitions after NOT_COORDINATOR. Confined to its core.
 ///
-/// The relay begins with the first request that misses the coordinator, and lasts as long as the connection.
+/// The relay begins with the first request that misses the coordinator, and lasts until the connection closes or the node stops.
 final class MemberRelay {
     private unowned let forwarder: Forwarder
     /// Nil until the relay begins.
@@ -15,6 +15,7 @@ final class MemberRelay {
     private var hasServed = false
     /// The latest OffsetCommit that was left to this node's own handler. No forwarded commit may overtake it, or be overtaken by it.
     private var localCommit: ResponseSlot?
+    private var forwardedCommit: ResponseSlot?
 
     private init(forwarder: Forwarder) { self.forwarder = forwarder }
 
@@ -42,8 +43,12 @@ final class MemberRelay {
     }
 
     private func forward(_ request: Request) -> Bool {
-        let hasLocalCommit = localCommit.map { $0 >= request.connection.oldestPendingSlot } ?? false
-        if let session, !hasLocalCommit, forwarder.forwardByRule(request, in: session) { return true }
+        func isPending(_ commit: ResponseSlot?) -> Bool { commit.map { $0 >= request.connection.oldestPendingSlot } ?? false }
+        let relays = isPending(forwardedCommit) || forwarder.relaysMembers && !isPending(localCommit)
+        if let session, relays, forwarder.forwardByRule(request, in: session) {
+            if request.apiKey == .offsetCommit { forwardedCommit = request.slot }
+            return true
+        }
         if request.apiKey == .offsetCommit { localCommit = request.slot }
         return false
     }
@@ -55,9 +60,8 @@ final class MemberRelay {
             hasServed = true
             return false
         }
-        guard hasServed, request.connection.isOpen, mayRepeat(request, after: error), forwarder.cluster.expects(.forwarding) else {
-            return false
-        }
+        guard forwarder.relaysMembers, forwarder.cluster.expects(.forwarding) else { return false }
+        guard hasServed, request.connection.isOpen, mayRepeat(request, after: error) else { return false }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         guard !session.wasPaused else { return false }
         self.session = session
@@ -68,7 +72,7 @@ final class MemberRelay {
             request.context.additions = additions
             return false
         }
-        if localCommit == request.slot { localCommit = nil }
+        if localCommit == request.slot { (localCommit, forwardedCommit) = (nil, request.slot) }
         return true
     }
 

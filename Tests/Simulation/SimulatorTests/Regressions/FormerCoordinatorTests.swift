@@ -111,6 +111,15 @@ import Testing
         #expect(try scene.committedOffset() == 5)
     }
 
+    @Test(arguments: [false, true]) func aStoppingNodeSendsItsMembersToTheNewCoordinator(wasForwarding: Bool) throws {
+        let scene = try Scene()
+        try scene.joinAndSync()
+        try scene.moveCoordinator()
+        if wasForwarding { #expect(try scene.heartbeat() == .none) }
+        _ = try scene.cluster.perform(on: scene.first) { core, done in done(core.resign()) } as Int
+        #expect(try scene.heartbeat() == .notCoordinator)
+    }
+
     @Test func aClientThatFollowsItsCoordinatorIsSentThere() throws {
         let scene = try Scene()
         scene.clientID = "aiokafka-0.14.0"
