@@ -80,6 +80,7 @@ final class GroupDisconnects {
         if let held = session?.held { releaseHeartbeat(of: held.member) }
         guard let session, !session.members.isEmpty else { return }
         memberConnectionCount -= 1
+        if session.hasSilentEntryNode, !localNode.isSingleAddress(connection.listener) { extendSessions(of: session, on: connection.id) }
         guard reason.isByClient else { return }
         let (id, isProxied) = (connection.id, isProxied(connection))
         for member in session.members {
@@ -98,6 +99,15 @@ final class GroupDisconnects {
                 wasForAll: connection.fetches.hasFetched))
         guard unreported.count == 1 else { return }
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
+    }
+
+    /// The members take the unresponsive node for their coordinator, so they get the time that they would get if it were.
+    private func extendSessions(of session: GroupSession, on connection: ConnectionID) {
+        for member in session.members {
+            coordinatorClient.notifyGroup(member.group) { groups, decision in
+                groups.formerCoordinatorWentSilent(connection, member: member.id, of: member.group, at: decision.now)
+            }
+        }
     }
 
     private func isProxied(_ connection: Connection) -> Bool {

@@ -45,6 +45,9 @@ package final class LiveCluster: Sendable {
     package var voters: [NodeID: VoterID] { peerVoters.all }
 
     package func isLost(_ node: NodeID) -> Bool { peerTable.isLost(node) }
+
+    /// Whether the node is lost although its connections are open, as when its machine has frozen.
+    func isSilent(_ node: NodeID) -> Bool { peerTable.silent().contains(node) }
 }
 
 /// The voter id with which each peer last introduced itself. Any thread.

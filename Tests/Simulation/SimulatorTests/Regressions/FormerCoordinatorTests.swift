@@ -120,6 +120,18 @@ import Testing
         #expect(try scene.heartbeat() == .notCoordinator)
     }
 
+    @Test func aMemberOutlastsItsSessionTimeoutWhenItsFormerCoordinatorIsUnresponsive() throws {
+        let scene = try Scene()
+        try scene.joinAndSync()
+        try scene.moveCoordinator()
+        #expect(try scene.heartbeat() == .none)
+        scene.cluster.isolate(scene.first)
+        try scene.cluster.run(for: .seconds(40))
+        try #require(scene.leads(scene.others[0]), "the coordinator has not changed")
+        scene.link = try scene.cluster.connect(to: scene.others[0])
+        #expect(try scene.heartbeat() == .none)
+    }
+
     @Test func aClientThatFollowsItsCoordinatorIsSentThere() throws {
         let scene = try Scene()
         scene.clientID = "aiokafka-0.14.0"

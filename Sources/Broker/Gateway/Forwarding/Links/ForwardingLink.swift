@@ -10,6 +10,8 @@ enum ChannelEnding {
     case clientClosed(hasFetched: Bool)
     /// The other node has closed the channel, or the link has broken.
     case broken
+    /// The entry node has become unresponsive. Its clients may not notice that until a request times out.
+    case entryNodeSilent
     /// The link never reached the other node, so none of the channel's requests was served.
     case neverConnected
 }

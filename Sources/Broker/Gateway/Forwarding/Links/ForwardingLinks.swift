@@ -69,7 +69,13 @@ package final class ForwardingLinks {
         guard links[link.key] === link else { return }
         links[link.key] = nil
         connections.answerBytes -= link.bytesCounted
-        for channel in link.channels.keys.sorted() { link.end(channel, link.token == 0 ? .neverConnected : .broken) }
+        let ending = ending(of: link)
+        for channel in link.channels.keys.sorted() { link.end(channel, ending) }
+    }
+
+    private func ending(of link: ForwardingLink) -> ChannelEnding {
+        if link.token == 0 { return .neverConnected }
+        return !link.key.isOutgoing && liveCluster.isSilent(link.key.node) ? .entryNodeSilent : .broken
     }
 
     // MARK: - Receiving

@@ -36,6 +36,8 @@ final class GroupSession {
     /// librdkafka has sent a heartbeat before it had the response to the last, so that one has timed out. With `socket.max.fails=0` it
     /// keeps the connection, and the coordinator sees no close.
     var hasRepeatedHeartbeat = false
+    /// Whether the node that forwarded the connection's requests has become unresponsive.
+    var hasSilentEntryNode = false
 
     init(_ connection: Connection, clientID: String?) {
         software = connection.clientSoftware

@@ -98,6 +98,12 @@ final class LiveMember {
         if purpose == .joining { contact.noteRequest(from: client) }
     }
 
+    /// Extends the session, as a new coordinator does after an unresponsive one. A rebalance ends the extension.
+    func awaitReconnection(until deadline: Instant) {
+        connection = nil
+        sessionDeadline = max(sessionDeadline, deadline)
+    }
+
     /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each
     /// rebalance step and another for heartbeats, and are silent for one heartbeat interval in between.
     var livesOnItsConnection: Bool { purpose == .working || keepsConnection || isProven || join != nil || sync != nil }
