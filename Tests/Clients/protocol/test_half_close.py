@@ -18,6 +18,8 @@ from harness.node import Node
 from harness.waiting import until
 from harness.wire import Wire, string
 
+pytestmark = pytest.mark.computes
+
 
 @contextlib.contextmanager
 def stopped(node: Node) -> Iterator[None]:
