@@ -1,6 +1,7 @@
 """Libraries that rejoin when they lose their coordinator: restarts and a crash start no rebalance, move no partition and repeat no committed record."""
 
 import contextlib
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -14,6 +15,7 @@ from harness.waiting import DEADLINE, until
 pytestmark = pytest.mark.sleeps(seconds=45)
 
 LIBRARIES = ["sarama", "kafka-go"]
+HEARTBEAT_MS = 300
 
 
 class SlowLoad(ConfluentLoad):
@@ -84,7 +86,7 @@ def test_a_rolling_restart_and_a_killed_coordinator_start_no_rebalance(new_clust
     # With one shard, all groups have the same coordinator.
     cluster = new_cluster(config={"limits.groups.shards": 1})
     with contextlib.ExitStack() as stack:
-        options = {"partitions": 2, "commit": "batch", "heartbeat_ms": 300, "session_ms": 60_000}
+        options = {"partitions": 2, "commit": "batch", "heartbeat_ms": HEARTBEAT_MS, "session_ms": 60_000}
         applications = [Application(cluster, stack.enter_context(Group(cluster, library, **options))) for library in LIBRARIES]
         wait_for_commits(applications)
         group = applications[0].group.name
@@ -97,6 +99,8 @@ def test_a_rolling_restart_and_a_killed_coordinator_start_no_rebalance(new_clust
                 restart(cluster, node, coordinator, group)
         with step(applications, "the coordinator is killed", may_rejoin=True):
             coordinator.kill()
+            # Sarama's commits can reach the new coordinator before its heartbeat fails. The rejoin that follows belongs to this step.
+            time.sleep(8 * HEARTBEAT_MS / 1000)
         with step(applications, "the coordinator returns", may_rejoin=False):
             restart(cluster, coordinator, coordinator, group)
         for application in applications:
