@@ -65,4 +65,6 @@ def left_out(root: pathlib.Path, seconds: int) -> list[str]:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) not in (2, 3) or not sys.argv[1].isdecimal():
+        sys.exit("usage: rotation.py SECONDS [CHECKOUT], where SECONDS is a whole number")
     print(*left_out(pathlib.Path(sys.argv[2]) if sys.argv[2:] else pathlib.Path(__file__).resolve().parents[2], int(sys.argv[1])))
