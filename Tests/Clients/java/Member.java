@@ -135,7 +135,7 @@ final class Member implements ConsumerRebalanceListener {
 
     /** Takes records and deals with them; whether there were any. */
     private boolean deal() {
-        ConsumerRecords<byte[], byte[]> found = consumer.poll(Duration.ofMillis(pollMs));
+        ConsumerRecords<byte[], byte[]> found = poll();
         List<Object> dealt = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : found) {
             TopicPartition at = new TopicPartition(record.topic(), record.partition());
@@ -144,6 +144,19 @@ final class Member implements ConsumerRebalanceListener {
         }
         if (!dealt.isEmpty()) tell("records", "records", dealt);
         return !dealt.isEmpty();
+    }
+
+    private ConsumerRecords<byte[], byte[]> poll() {
+        try {
+            return consumer.poll(Duration.ofMillis(pollMs));
+        } catch (IllegalStateException e) {
+            if (!PositionRace.caused(e)) throw e;
+            Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
+            for (TopicPartition at : consumer.assignment()) {
+                consumer.seek(at, positions.getOrDefault(at, committed.get(at) == null ? 0 : committed.get(at).offset()));
+            }
+            return ConsumerRecords.empty();
+        }
     }
 
     /** Consumes nothing, and commits the next number for each partition that it owns. */

@@ -37,6 +37,9 @@ final class Transforming {
             } catch (KafkaException e) {
                 tell("again", Program.error(e));
                 Thread.sleep(100);
+            } catch (IllegalStateException e) {
+                if (!PositionRace.caused(e)) throw e;
+                tell("again", Program.error(e));
             }
         }
         tell("left", Map.of());
