@@ -65,4 +65,11 @@ struct ClusterPlanTests {
         #expect(some.moves == [TopicPartition("t", 1): [3, 2]] && some.withoutReplica.isEmpty)
         #expect(LeaderTransfer(to: 3, from: nil, asked: nil, count: 1, view).moves.count == 1)
     }
+
+    @Test func aTemporaryLeaderBecomesThePreferredOne() {
+        var view = Self.view(1...3, [[1, 3], [3, 1]])
+        view.topics[0].partitions[0].leader = 3
+        let plan = LeaderTransfer(to: 3, from: nil, asked: nil, count: nil, view)
+        #expect(plan.moves == [TopicPartition("t", 0): [3, 1]] && plan.transferred.isEmpty)
+    }
 }

@@ -254,12 +254,17 @@ extension ClusterReport {
     package func refusal(toStop node: Int32?) -> String? {
         guard isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
         let listed = nodes.map(\.id)
-        if let node, !listed.contains(node) { return "the cluster does not list node \(node)" }
+        if let node, let refusal = refusal(ofUnlisted: node) { return refusal }
         for id in listed where node == nil || id == node {
             // The Helm chart's check-health.sh matches the first words.
             if let reason = reasonsNotToStop(id).first { return "do not stop node \(id): \(reason)" }
         }
         return listed.count < 3 ? "the cluster has fewer than three nodes, so stopping one causes an outage" : nil
+    }
+
+    /// Nil if the node is listed, or if the list may be incomplete.
+    package func refusal(ofUnlisted node: Int32) -> String? {
+        isComplete && !nodes.contains { $0.id == node } ? "the cluster does not list node \(node)" : nil
     }
 
     /// The problems that make it unsafe to stop the node.

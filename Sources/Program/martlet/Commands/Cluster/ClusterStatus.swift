@@ -42,6 +42,10 @@ struct ClusterStatus: AsyncParsableCommand {
 
     func run() async throws {
         let report = try await cluster.withClient { client in try await Self.report(of: client) }
+        if let node = mayStop?.id, let refusal = report.refusal(ofUnlisted: node) {
+            Console.note(refusal)
+            throw ExitCode(1)
+        }
         switch output {
         case .json: try Console.json(report)
         case .table: for line in report.lines { Console.line(line) }

@@ -79,7 +79,7 @@ struct TransferLeaders: AsyncParsableCommand {
                 }
             }
             let result = Result(
-                node: to, transferred: plan.moves.keys.sorted().map(\.description), withoutReplica: plan.withoutReplica.map(\.description))
+                node: to, transferred: plan.transferred.sorted().map(\.description), withoutReplica: plan.withoutReplica.map(\.description))
             switch output {
             case .json: try Console.json(result)
             case .table:
@@ -97,12 +97,16 @@ struct TransferLeaders: AsyncParsableCommand {
 /// The partitions that a node should lead, each with the replica order that makes the node its preferred leader.
 struct LeaderTransfer {
     private(set) var moves: [TopicPartition: [Int32]] = [:]
+    /// The moves that change the present leader.
+    private(set) var transferred: [TopicPartition] = []
     private(set) var withoutReplica: [TopicPartition] = []
 
     /// - Parameter asked: nil for all partitions.
     init(to node: Int32, from: Int32?, asked: Set<TopicPartition>?, count: Int?, _ view: ClusterView) {
         for topic in view.topics {
-            for partition in topic.partitions where partition.leader != node && (from == nil || partition.leader == from) {
+            for partition in topic.partitions where from == nil || partition.leader == from {
+                // A node that only stands in for the preferred leader would lose the partition again.
+                guard partition.leader != node || partition.replicas.first != node else { continue }
                 let place = TopicPartition(topic.name, partition.index)
                 guard asked?.contains(place) ?? true, moves.count < count ?? .max else { continue }
                 guard partition.replicas.contains(node) else {
@@ -110,6 +114,7 @@ struct LeaderTransfer {
                     continue
                 }
                 moves[place] = [node] + partition.replicas.filter { $0 != node }
+                if partition.leader != node { transferred.append(place) }
             }
         }
     }
