@@ -62,12 +62,11 @@ final class GroupDisconnects {
 
     /// Responses are sent in request order, so a held heartbeat must not delay a later request.
     func releaseHeldHeartbeat(before request: Request) {
-        guard let session = request.connection.groupSession, let held = session.held else { return }
-        session.held = nil
+        guard let session = request.connection.groupSession, session.held != nil else { return }
         if session.client.holding == .timesOut, request.apiKey == .heartbeat || request.apiKey == .consumerGroupHeartbeat {
             session.hasRepeatedHeartbeat = true
         }
-        releaseHeartbeat(of: held.member)
+        releaseHeldHeartbeat(on: request.connection)
     }
 
     func connectionClosed(_ connection: Connection, _ reason: CloseReason) {

@@ -26,20 +26,14 @@ final class MemberRelay {
         case .joinGroup, .syncGroup, .heartbeat:
             guard !request.connection.isForwarded else { return false }
             let session = request.groupSession
-            if session.relay == nil, !followsCoordinator(request, session) { session.relay = MemberRelay(forwarder: forwarder) }
+            if session.relay == nil, !ProvenClients.followsCoordinator(session.client, software: request.connection.clientSoftware) {
+                session.relay = MemberRelay(forwarder: forwarder)
+            }
             return session.relay?.forward(request) ?? false
         // A leave must not overtake a forwarded commit.
         case .offsetCommit, .offsetFetch, .leaveGroup: return request.connection.groupSession?.relay?.forward(request) ?? false
         default: return false
         }
-    }
-
-    /// Whether the client is known to find the new coordinator without rejoining. It is better served directly, because only there
-    /// does a closed connection show that it has died. `kgo` is franz-go.
-    private static func followsCoordinator(_ request: Request, _ session: GroupSession) -> Bool {
-        if session.client.isProven || session.client.holding != .untested { return true }
-        if let name = request.connection.clientSoftware?.name { return name == "kgo" || name == "kafka-python" }
-        return ["kafka-python-", "aiokafka-", "rdkafka"].contains { session.client.clientID.hasPrefix($0) }
     }
 
     private func forward(_ request: Request) -> Bool {

@@ -41,6 +41,14 @@ enum ProvenClients {
         return name == "librdkafka" || name.hasPrefix("confluent-kafka-") ? .timesOut : .untested
     }
 
+    /// Whether the client is known to find the new coordinator without rejoining. It is better served directly than by a ``MemberRelay``,
+    /// because only then does a closed connection show that it has died. `kgo` is franz-go.
+    static func followsCoordinator(_ client: GroupClient, software: ClientSoftware?) -> Bool {
+        if client.isProven || client.holding != .untested { return true }
+        if let name = software?.name { return name == "kgo" || name == "kafka-python" }
+        return ["kafka-python-", "aiokafka-", "rdkafka"].contains { client.clientID.hasPrefix($0) }
+    }
+
     /// Whether this library's static members, which close without leaving, await the heartbeat response when they close.
     static func staticMembersAwaitHeartbeats(_ software: ClientSoftware?) -> Bool { software?.name == java }
 
