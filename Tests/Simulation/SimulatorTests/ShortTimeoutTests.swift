@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 import Testing
 
 @testable import Simulator
@@ -47,16 +48,18 @@ import Testing
         }
     }
 
+    private typealias Call = (name: String, send: Caller.Send)
+
     private func call<Message: RequestMessage>(
         _ request: Message, _ version: Int16, succeeds: @escaping (Message.Response) -> Bool
-    ) -> (name: String, send: Caller.Send) {
+    ) -> Call {
         let send: Caller.Send = { link, world, done in
             link.ask(request, version...version, world) { response, _ in done(response.map(succeeds) ?? false) }
         }
         return ("\(Message.apiKey)", send)
     }
 
-    private func calls(topic: String, isForwarded: Bool) -> [(name: String, send: Caller.Send)] {
+    private func calls(topic: String, isForwarded: Bool) -> [Call] {
         guard isForwarded else {
             let metadata = MetadataRequest.with { $0.topics = [.with { $0.name = topic }] }
             return [
@@ -76,8 +79,111 @@ import Testing
         ]
     }
 
-    /// One node dies while another stalls for a moment, so that no election can end before that node resumes.
+    /// Succeeds when each step has succeeded in turn. A step builds its request when it is sent.
+    private func sequence(_ name: String, _ steps: [() -> Call]) -> Call {
+        var next = 0
+        let send: Caller.Send = { link, world, done in
+            steps[next]().send(link, world) { isSuccess in
+                if isSuccess { next += 1 }
+                done(next == steps.count)
+            }
+        }
+        return (name, send)
+    }
+
+    /// The second transaction waits for the markers of the first.
+    private func transactions(_ id: String, topic: String) -> Call {
+        var producer = InitProducerIdResponse()
+        let initialize: () -> Call = {
+            var request = InitProducerIdRequest()
+            request.transactionalId = id
+            request.transactionTimeoutMs = 60_000
+            return call(request, 2) { response in
+                producer = response
+                return response.errorCode.isNone
+            }
+        }
+        let addOffsets: () -> Call = {
+            var request = AddOffsetsToTxnRequest()
+            request.transactionalId = id
+            request.groupId = id
+            (request.producerId, request.producerEpoch) = (producer.producerId, producer.producerEpoch)
+            return call(request, 2) { $0.errorCode.isNone }
+        }
+        let commitOffsets: () -> Call = {
+            var request = TxnOffsetCommitRequest()
+            request.transactionalId = id
+            request.groupId = id
+            (request.producerId, request.producerEpoch) = (producer.producerId, producer.producerEpoch)
+            request.topics = [.with { ($0.name, $0.partitions) = (topic, [.init()]) }]
+            return call(request, 2) { $0.topics.flatMap(\.partitions).map(\.errorCode) == [.none] }
+        }
+        let commit: () -> Call = {
+            var request = EndTxnRequest()
+            request.transactionalId = id
+            request.committed = true
+            (request.producerId, request.producerEpoch) = (producer.producerId, producer.producerEpoch)
+            return call(request, 2) { $0.errorCode.isNone }
+        }
+        return sequence("transactions", [initialize, addOffsets, commitOffsets, commit, addOffsets, commitOffsets, commit])
+    }
+
+    /// The first member of a group waits for further ones.
+    private func membership(_ group: String) -> Call {
+        var member = ""
+        let join: () -> Call = {
+            var request = JoinGroupRequest()
+            request.groupId = group
+            request.memberId = member
+            request.sessionTimeoutMs = 30_000
+            request.rebalanceTimeoutMs = 30_000
+            request.protocolType = "test"
+            request.protocols = [.with { $0.name = "test" }]
+            return call(request, 5) { response in
+                if response.errorCode == .memberIdRequired { member = response.memberId }
+                if response.errorCode == .unknownMemberId { member = "" }
+                return response.errorCode.isNone
+            }
+        }
+        let leave: () -> Call = {
+            let request = LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (group, member) }
+            return call(request, 2) { [.none, .unknownMemberId].contains($0.errorCode) }
+        }
+        return sequence("membership", [join, leave])
+    }
+
+    /// - Parameter id: names the topics, groups and transactional id that the calls create.
+    private func otherCalls(_ id: String, topic: String) -> [Call] {
+        var creation = CreateTopicsRequest()
+        creation.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("created-\(id)", 1, 2) }]
+        var metadata = MetadataRequest()
+        metadata.topics = [.with { $0.name = "used-\(id)" }]
+        metadata.allowAutoTopicCreation = true
+        var quorum = DescribeQuorumRequest()
+        quorum.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.init()]) }]
+        var reset = AlterShareGroupOffsetsRequest()
+        reset.groupId = "queue-\(id)"
+        reset.topics = [.with { ($0.topic, $0.partitions) = (topic, [.init()]) }]
+        return [
+            call(creation, 5) { $0.topics.count == 1 && [.none, .topicAlreadyExists].contains($0.topics[0].errorCode) },
+            call(metadata, 12) { $0.topics.map(\.errorCode) == [.none] && $0.topics.flatMap(\.partitions).allSatisfy(\.errorCode.isNone) },
+            call(quorum, 1) { $0.topics.flatMap(\.partitions).map(\.errorCode) == [.none] },
+            call(reset, 0) { $0.topics.flatMap(\.partitions).map(\.errorCode) == [.none] },
+            transactions("producer-\(id)", topic: topic),
+            membership("group-\(id)"),
+        ]
+    }
+
     @Test(arguments: [false, true]) func aRequestThatTimesOutDuringAnElectionSucceedsAfterIt(isForwarded: Bool) throws {
+        try checkCallsDuringElection(isForwarded: isForwarded) { _, topic in calls(topic: topic, isForwarded: isForwarded) }
+    }
+
+    @Test func topicsGroupsQueuesAndTransactionsWorkWithShortTimeouts() throws {
+        try checkCallsDuringElection(isForwarded: true, otherCalls)
+    }
+
+    /// One node dies while another stalls for a moment, so that no election can end before that node resumes.
+    private func checkCallsDuringElection(isForwarded: Bool, _ calls: (_ id: String, _ topic: String) -> [Call]) throws {
         let cluster = try ScriptedCluster(nodes: 3) { $0.hasSingleAddress = isForwarded }
         try cluster.run(for: .seconds(3))
         let shard = try #require(cluster.metadata(on: 1)?.shards?.group(for: "g"))
@@ -88,8 +194,8 @@ import Testing
         cluster.world.freeze(others[1] - 1, for: 400_000_000)
         cluster.kill(coordinator)
         var callers: [Caller] = []
-        for timeout in Traffic.shortTimeouts {
-            for (name, send) in calls(topic: cluster.world.topics[0].name, isForwarded: isForwarded) {
+        for (id, timeout) in Traffic.shortTimeouts.enumerated() {
+            for (name, send) in calls("\(id)", cluster.world.topics[0].name) {
                 let caller = Caller(name, index: cluster.world.clients.count, node: entry, timeout: timeout, send: send)
                 cluster.world.add { _, _ in caller }
                 callers.append(caller)
