@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(14)
+    public static let known = first...FeatureLevel(15)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
