@@ -77,6 +77,16 @@ struct ShareGroupTests {
         #expect(host.logic.share.reporter.topics(of: "g")?.count == 1)
     }
 
+    @Test(arguments: [false, true]) func stateThatAPartitionHasLostStartsAtItsFirstRecord(rejoins: Bool) throws {
+        try heartbeat("a")
+        let created: [ShareStateJob.Action] = respond().flatMap(\.steps).map(\.action)
+        #expect(created == Array(repeating: .initialize(startOffset: -1), count: 3))
+        if rejoins { try heartbeat("a", epoch: -1) } else { host.changeLeader() }
+        try heartbeat("a")
+        let audited: [ShareStateJob.Action] = respond().flatMap(\.steps).map(\.action)
+        #expect(audited == Array(repeating: .initialize(startOffset: 0), count: 3))
+    }
+
     @Test(arguments: [false, true]) func anEmptyGroupGetsStateInAddedPartitions(changesLeader: Bool) throws {
         try start("a")
         try heartbeat("a", epoch: -1)

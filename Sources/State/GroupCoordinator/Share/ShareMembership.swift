@@ -39,6 +39,10 @@ package struct ShareTopic: Equatable, Sendable {
 
     var assignable: [Int32] { isDeleting ? [] : (0..<partitionCount).filter { !unconfirmed.containsSorted($0) } }
     var footprint: Int { AssignedTopic.bytes + 8 * Int(partitionCount) }
+
+    /// Where the group starts in a partition that has no state of it. -1 leaves that to `share.auto.offset.reset`, which is only for a
+    /// group that is new to the partition. A partition that has confirmed the state has lost it in an unclean election.
+    func startOffset(of partition: Int32) -> Int64 { partition < originalCount && unconfirmed.containsSorted(partition) ? -1 : 0 }
 }
 
 /// The replicated state of a share group in its coordinator. The partitions keep the state of the records.

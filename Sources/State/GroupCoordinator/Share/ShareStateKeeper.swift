@@ -148,7 +148,7 @@ package final class ShareStateKeeper {
             steps += indexes.map { index in
                 ShareStateJob.Step(
                     partition: GroupTopicPartition(topic: found.id, partition: index),
-                    action: .initialize(startOffset: index < topic.originalCount ? -1 : 0))
+                    action: .initialize(startOffset: topic.startOffset(of: index)))
             }
         }
         return steps
