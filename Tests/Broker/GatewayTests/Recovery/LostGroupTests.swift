@@ -113,6 +113,20 @@ import Testing
         #expect(Self.verdict(emptied + [Self.report(Self.old[2], voters: [])]) == .waits(for: [NodeID(3)]))
     }
 
+    @Test(arguments: [UInt64(5), 9]) func aShorterReplicaIsNotPreferredToOneThatLacksItsManifest(last: UInt64) {
+        let unreadable = Self.report(Self.old[2], voters: [], last: last)
+        let emptied = Self.report(Self.new(2), last: 0, term: 0)
+        let waits = LostGroup.Verdict.waits(for: [NodeID(3)])
+        let recovers: LostGroup.Verdict = last > 5 ? waits : .refound(on: NodeID(1), after: Term(100))
+        var rolledBack = Self.report(Self.old[0])
+        rolledBack.needsRecovery = true
+        #expect(Self.verdict([rolledBack, emptied, unreadable]) == recovers)
+        let learner = Self.report(Self.new(1))
+        #expect(Self.verdict([learner, emptied, unreadable]) == recovers)
+        #expect(Self.verdict([Self.report(Self.old[0]), emptied, unreadable]) == (last > 5 ? waits : .isWell))
+        #expect(Self.verdict([Self.report(Self.old[0]), Self.report(Self.old[1]), unreadable]) == .isWell)
+    }
+
     @Test func aPartitionWithoutSurvivorsRestartsEmpty() {
         #expect(
             Self.verdict([Self.report(Self.new(2), voters: [Self.old[1]], last: 0, term: 0)], places: [2])

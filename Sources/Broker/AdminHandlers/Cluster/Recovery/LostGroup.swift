@@ -45,6 +45,21 @@ struct LostGroup {
     }
 
     func verdict(preferring order: [NodeID]) -> Verdict {
+        let verdict = verdictOfOpenReplicas(order)
+        guard case .refound(let node, _) = verdict else { return verdict }
+        let ahead = unreadable(aheadOf: last(on: node))
+        return ahead.isEmpty ? verdict : .waits(for: ahead)
+    }
+
+    /// The last entry of a node's replica. A recovery from a replica without entries restarts the Raft group empty.
+    func last(on node: NodeID) -> LogPosition { reports.first { $0.member.node == node }?.last ?? .zero }
+
+    /// The nodes whose replicas have later entries, but cannot be opened because their manifest is lost. Their records are still on disk.
+    private func unreadable(aheadOf last: LogPosition) -> [NodeID] {
+        reports.filter { $0.isUnreadable && !last.isAtLeastAsUpToDate(as: $0.last) }.map(\.member.node).sorted()
+    }
+
+    private func verdictOfOpenReplicas(_ order: [NodeID]) -> Verdict {
         if reports.contains(where: \.isLed) { return .isWell }
         let unopened: [NodeID] = reports.filter(\.isOpening).map(\.member.node).sorted()
         guard unopened.isEmpty else { return .waits(for: unopened) }
@@ -53,7 +68,10 @@ struct LostGroup {
         let left = best.voters.filter(mayReturn)
         let away: [NodeID] = Set(left.filter { !present.contains($0.node) || isOpening($0) }.map(\.node)).sorted()
         if left.count > best.voters.count / 2, !reports.contains(where: \.needsRecovery) {
-            return away.isEmpty ? .isWell : .waits(for: away)
+            guard away.isEmpty else { return .waits(for: away) }
+            let ahead = unreadable(aheadOf: best.last)
+            let electors = left.filter { !ahead.contains($0.node) }
+            return electors.count > best.voters.count / 2 ? .isWell : .waits(for: ahead)
         }
         // An absent voter may have more entries than those that responded. So may any assigned replica: the voters may be outdated.
         let awaited: [NodeID] = Set(away + places.filter(isAbsent)).sorted()
@@ -92,4 +110,9 @@ struct LostGroup {
         if present.contains(member.node) { return isOpening(member) || reports.contains { $0.member == member } }
         return !wasRemoved(member.node)
     }
+}
+
+extension MemberReport {
+    /// Whether the node has tried to open the replica, and has failed. Only an open replica knows its voters.
+    var isUnreadable: Bool { voters.isEmpty && !isOpening }
 }

@@ -52,6 +52,8 @@ final class UncleanElection {
     private var mayCommitInPart = false
     /// The groups that have lost their majority, but whose replicas have not noticed that yet.
     private var stillLed: Set<RaftGroupID> = []
+    /// The groups that wait for a replica which cannot be opened, with its node.
+    private var unreadable: [RaftGroupID: NodeID] = [:]
     /// Cancel the requests to other nodes.
     private var cancellations: [() -> Void] = []
 
@@ -136,6 +138,9 @@ final class UncleanElection {
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
+            if case .waits(let nodes) = verdict {
+                unreadable[group] = lost.reports.filter(\.isUnreadable).map(\.member.node).filter(nodes.contains).min()
+            }
             verdicts.append((group, verdict))
         }
         if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
@@ -189,6 +194,10 @@ final class UncleanElection {
             : "node \(names) may have the missing records: start it, or start it with an empty data directory if its disk is lost"
     }
 
+    private static func describeUnreadable(on node: NodeID) -> String {
+        "node \(node) has the most complete replica, but cannot open it: `martlet cluster status` says why, and what to do"
+    }
+
     private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]], _ started: Set<RaftGroupID>) -> Outcome {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
             Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
@@ -198,7 +207,10 @@ final class UncleanElection {
             return made(.eligibleLeadersNotAvailable, "has lost its majority, but its replicas have not noticed that yet: try again")
         }
         guard started.contains(group) else { return made(.electionNotNeeded) }
-        if let nodes = waits[group] { return made(.eligibleLeadersNotAvailable, Self.describeWait(for: nodes, present: present)) }
+        if let nodes = waits[group] {
+            let text = unreadable[group].map(Self.describeUnreadable) ?? Self.describeWait(for: nodes, present: present)
+            return made(.eligibleLeadersNotAvailable, text)
+        }
         guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }
