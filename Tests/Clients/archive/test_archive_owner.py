@@ -133,7 +133,7 @@ def test_a_partition_that_restarts_empty_leaves_its_archived_records_alone(store
     shutil.rmtree(node.directory / "data")
 
     def is_recovered() -> bool:
-        return "t-0: recovered" in node.martlet("cluster", "recover", "--execute", status=None) or reports_healthy(node)
+        return "t-0: restarted empty" in node.martlet("cluster", "recover", "--execute", "--accept-loss", status=None) or reports_healthy(node)
 
     # The new records pass the archived ones before the leader has seen its manifest.
     released = threading.Event()

@@ -51,7 +51,8 @@ def recover_from(survivor: Node, cluster: Cluster) -> None:
     while not all(has_reached(node, 1) for node in others):
         assert time.monotonic() < end, "the nodes do not find each other"
         time.sleep(0.1)
-    command(survivor, "recover", "--execute")
+    # In a cluster that is only seconds old, the survivor may not have the first entry of every coordinator shard.
+    command(survivor, "recover", "--execute", "--accept-loss")
     for node in others:
         node.wait_ready(60)
     cluster.wait_healthy(60)

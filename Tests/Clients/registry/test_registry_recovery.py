@@ -74,7 +74,8 @@ def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cl
         assert wire.produce("t", 0, batch([framed(lost + 1, b"\2")]))[0] == KafkaError.NOT_LEADER_FOR_PARTITION
     shutil.rmtree(third.directory / "data")
     third.launch()
-    until("the topic is recovered", lambda: f"{TOPIC}-0: recovered" in first.martlet("cluster", "recover", "--execute", status=None))
+    recover = ("cluster", "recover", "--execute", "--accept-loss")
+    until("the topic is recovered", lambda: f"{TOPIC}-0: restarted empty, and lost all schemas" in first.martlet(*recover, status=None))
 
     new = until("a schema is registered", lambda: attempt(first, "new").get("id"))
     assert new > lost and [ids(node) for node in cluster.nodes] == [[new]] * 3

@@ -224,6 +224,7 @@ def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_clus
     old = shutil.copytree(data(node), node.directory / "snapshot")
     cluster.start()
     write(cluster, "lost")
+    node.martlet("groups", "reset-offsets", "g", "--topic", "t", "--to-latest", "--create", "--execute")
     for stopped in sorted(cluster.nodes, key=lambda other: other is not node):
         stopped.stop()
     mount(node, old)
@@ -235,6 +236,7 @@ def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_clus
             other.launch()
     until("the loss is reported", lambda: "martlet cluster recover" in node.martlet("cluster", "status", status=None), pause=0.5)
     recover(cluster, node)
+    assert cluster.committed("g", "t", [0]) == {0: len(values)}, "the group would skip the records that get the lost offsets"
     expect(cluster, values + write(cluster, "late"))
 
 

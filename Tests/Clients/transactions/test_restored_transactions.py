@@ -168,7 +168,11 @@ def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cl
         node.launch()
         until("node 4 has reached the node", lambda node=node: has_reached(node, 4))
     assert survivor.says("martlet cluster recover --execute", 60)
-    until("the cluster is recovered", lambda: "__transaction_state-0: recovered" in survivor.martlet("cluster", "recover", "--execute", status=None))
+    recover = ("cluster", "recover", "--execute")
+    refusal = "__consumer_offsets-0: has no replica left: restarting it empty loses the committed offsets"
+    until("the lost offsets are named", lambda: refusal in survivor.martlet(*recover, status=None))
+    assert "coordinators: no leader" in survivor.martlet("cluster", "recover", status=1)
+    until("the cluster is recovered", lambda: "__transaction_state-0: restarted empty" in survivor.martlet(*recover, "--accept-loss", status=None))
     for node in cluster.nodes:
         node.wait_ready(60)
     for kind, name in names.items():

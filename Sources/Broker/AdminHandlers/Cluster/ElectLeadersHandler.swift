@@ -8,6 +8,8 @@ import PeerCalls
 /// ElectLeaders, v0-v2: transfers partitions to their preferred replicas (KIP-460).
 ///
 /// - v1: the election type. v2: flexible.
+/// - On request: says what an unclean election loses, and restarts nothing empty (`ReportsLoss` and `RefusesEmptyRestart`, Martlet
+///   extensions).
 ///
 /// The handler asks the present leaders to transfer, and waits for the result. A request for all partitions also returns the coordinators,
 /// which in Kafka are leaders of partitions. For unclean elections see ``UncleanElection``.
@@ -48,10 +50,10 @@ struct ElectLeadersHandler: RequestHandler {
         } else {
             let wait = leaderWaits.timeout(requestedMilliseconds: message.timeoutMs)
             UncleanElection(
-                places, within: wait, runtime: runtime, localNode: localNode, liveCluster: liveCluster, peerClient: peerClient,
-                cluster: cluster
+                places, refusesEmptyRestart: message.refusesEmptyRestart, within: wait, runtime: runtime, localNode: localNode,
+                liveCluster: liveCluster, peerClient: peerClient, cluster: cluster
             ) { outcomes in
-                Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
+                Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, reportsLoss: message.reportsLoss, request)
             }.start()
         }
     }
@@ -140,13 +142,16 @@ struct ElectLeadersHandler: RequestHandler {
         Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)
     }
 
-    private static func respond(_ outcomes: [UncleanElection.Outcome], _ request: Request) {
+    private static func respond(_ outcomes: [UncleanElection.Outcome], reportsLoss: Bool = false, _ request: Request) {
         var response = ElectLeadersResponse()
         for outcome in outcomes {
             let result = ElectLeadersResponse.PartitionResult.with {
                 $0.partitionId = outcome.index
                 $0.errorCode = outcome.code
                 $0.errorMessage = outcome.message
+                guard reportsLoss, let loss = outcome.loss else { return }
+                $0.restartsEmpty = loss.restartsEmpty
+                $0.lostEpoch = loss.epoch ?? -1
             }
             if response.replicaElectionResults.last?.topic == outcome.topic {
                 response.replicaElectionResults[response.replicaElectionResults.count - 1].partitionResult.append(result)

@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Elects preferred or unclean leaders.
+/// Elects preferred or unclean leaders. The fields with tags from 10000 on are Martlet's: they say what an unclean election loses.
 ///
 /// Request, v0 to v2, flexible from v2 on.
 public struct ElectLeadersRequest: RequestMessage {
@@ -17,6 +17,10 @@ public struct ElectLeadersRequest: RequestMessage {
     public var topicPartitions: [TopicPartitions]? = []
     /// All versions.
     public var timeoutMs: Int32 = 60000
+    /// v2+, tag 10000.
+    public var reportsLoss: Bool = false
+    /// v2+, tag 10001.
+    public var refusesEmptyRestart: Bool = false
 
     public init() {}
 
@@ -32,7 +36,21 @@ public struct ElectLeadersRequest: RequestMessage {
             self.topicPartitions = nil
         }
         self.timeoutMs = try reader.int32()
-        if flexible { try reader.skipTags() }
+        if flexible {
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 10000:
+                    self.reportsLoss = try reader.bool()
+                case 10001:
+                    self.refusesEmptyRestart = try reader.bool()
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
+        }
     }
 
     public func write(to writer: inout WireWriter, version: Int16) {
@@ -45,7 +63,24 @@ public struct ElectLeadersRequest: RequestMessage {
             writer.nullArray(flexible)
         }
         writer.int32(self.timeoutMs)
-        if flexible { writer.noTags() }
+        if flexible {
+            var tags: UInt32 = 0
+            let hasReportsLoss = version >= 2 && self.reportsLoss != false
+            if hasReportsLoss { tags += 1 }
+            let hasRefusesEmptyRestart = version >= 2 && self.refusesEmptyRestart != false
+            if hasRefusesEmptyRestart { tags += 1 }
+            writer.tagCount(tags)
+            if hasReportsLoss {
+                let mark = writer.beginTag(10000)
+                writer.bool(self.reportsLoss)
+                writer.endTag(mark)
+            }
+            if hasRefusesEmptyRestart {
+                let mark = writer.beginTag(10001)
+                writer.bool(self.refusesEmptyRestart)
+                writer.endTag(mark)
+            }
+        }
     }
 }
 

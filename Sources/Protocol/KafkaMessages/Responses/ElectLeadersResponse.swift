@@ -2,7 +2,7 @@
 
 public import KafkaProtocol
 
-/// Elects preferred or unclean leaders.
+/// Elects preferred or unclean leaders. The fields with tags from 10000 on are Martlet's: they say what an unclean election loses.
 ///
 /// Response, v0 to v2, flexible from v2 on.
 public struct ElectLeadersResponse: ThrottledResponse {
@@ -80,6 +80,10 @@ extension ElectLeadersResponse {
         public var errorCode: ErrorCode = .none
         /// All versions, may be null.
         public var errorMessage: String? = ""
+        /// v2+, tag 10000.
+        public var restartsEmpty: Bool = false
+        /// v2+, tag 10001.
+        public var lostEpoch: Int32 = -1
 
         public init() {}
 
@@ -88,7 +92,21 @@ extension ElectLeadersResponse {
             self.partitionId = try reader.int32()
             self.errorCode = try reader.errorCode()
             self.errorMessage = try reader.nullableString(flexible)
-            if flexible { try reader.skipTags() }
+            if flexible {
+                var tags = try reader.tagCount()
+                while tags > 0 {
+                    let tag = try reader.openTag()
+                    switch tag.number {
+                    case 10000:
+                        self.restartsEmpty = try reader.bool()
+                    case 10001:
+                        self.lostEpoch = try reader.int32()
+                    default: reader.skipTag()
+                    }
+                    try reader.closeTag(tag)
+                    tags -= 1
+                }
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
@@ -96,7 +114,24 @@ extension ElectLeadersResponse {
             writer.int32(self.partitionId)
             writer.errorCode(self.errorCode)
             writer.nullableString(self.errorMessage, flexible)
-            if flexible { writer.noTags() }
+            if flexible {
+                var tags: UInt32 = 0
+                let hasRestartsEmpty = version >= 2 && self.restartsEmpty != false
+                if hasRestartsEmpty { tags += 1 }
+                let hasLostEpoch = version >= 2 && self.lostEpoch != -1
+                if hasLostEpoch { tags += 1 }
+                writer.tagCount(tags)
+                if hasRestartsEmpty {
+                    let mark = writer.beginTag(10000)
+                    writer.bool(self.restartsEmpty)
+                    writer.endTag(mark)
+                }
+                if hasLostEpoch {
+                    let mark = writer.beginTag(10001)
+                    writer.int32(self.lostEpoch)
+                    writer.endTag(mark)
+                }
+            }
         }
     }
 }

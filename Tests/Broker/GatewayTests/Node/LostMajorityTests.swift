@@ -74,6 +74,33 @@ import Testing
         #expect(response.replicaElectionResults.flatMap(\.partitionResult).map(\.errorCode) == [expected])
     }
 
+    @Test func aPartitionWithoutAReplicaRestartsEmptyOnlyWithConsent() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
+        topic.assignments = [.with { $0.brokerIds = [3] }]
+        let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
+        let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
+        try #require(created.topics.map(\.errorCode) == [ErrorCode.none])
+        try cluster.stop(3)
+        try cluster.startEmpty(3)
+        try cluster.advance(by: .seconds(5))
+        func elect(refusesEmptyRestart: Bool) throws -> ElectLeadersResponse.PartitionResult {
+            var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs, $0.topicPartitions) = (1, 20_000, nil) }
+            (request.reportsLoss, request.refusesEmptyRestart) = (true, refusesEmptyRestart)
+            let response: ElectLeadersResponse = try cluster.send(request, version: 2)
+            return try #require(response.replicaElectionResults.first?.partitionResult.first)
+        }
+        let refused = try elect(refusesEmptyRestart: true)
+        #expect(refused.errorCode == .eligibleLeadersNotAvailable && refused.restartsEmpty)
+        try cluster.advance(by: .seconds(1))
+        let accepted = try elect(refusesEmptyRestart: false)
+        #expect(accepted.errorCode.isNone && accepted.restartsEmpty)
+        let gateway = try #require(cluster.members[1]).node.gateway
+        let partition = try #require(gateway.metadata.current.partition("t", 0))
+        let epoch = try #require(gateway.leaders.leader(of: partition.group)).term.leaderEpoch
+        #expect((0..<epoch).contains(accepted.lostEpoch))
+    }
+
     @Test func aNodeThatIsOnlyDownIsNotLost() throws {
         let cluster = try ClusterFixture(nodes: 3)
         try cluster.stop(2)

@@ -34,6 +34,15 @@ final class UncleanElection {
         var index: Int32
         var code: ErrorCode
         var message: String?
+        var loss: Loss?
+    }
+
+    /// What the recovery of a Raft group has lost, or would lose.
+    struct Loss {
+        /// Whether no replica has any entries.
+        var restartsEmpty: Bool
+        /// No lost record has a higher leader epoch, and every new one has. Nil for a mirror, which copies the same records again.
+        var epoch: Int32?
     }
 
     private let runtime: CoreRuntime
@@ -42,6 +51,8 @@ final class UncleanElection {
     private let peerClient: any PeerClient
     private let cluster: ClusterState
     private let places: [Place]
+    /// Whether to leave the groups alone that would restart empty.
+    private let refusesEmptyRestart: Bool
     private let deadline: Instant
     private let done: ([Outcome]) -> Void
     private var reports: [MemberReport] = []
@@ -52,6 +63,7 @@ final class UncleanElection {
     private var mayCommitInPart = false
     /// The groups that have lost their majority, but whose replicas have not noticed that yet.
     private var stillLed: Set<RaftGroupID> = []
+    private var losses: [RaftGroupID: Loss] = [:]
     /// The groups that wait for a replica which cannot be opened, with its node.
     private var unreadable: [RaftGroupID: NodeID] = [:]
     /// Cancel the requests to other nodes.
@@ -66,10 +78,10 @@ final class UncleanElection {
     private static let metadata = "__cluster_metadata"
 
     init(
-        _ places: [Place], within time: Duration, runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster,
-        peerClient: any PeerClient, cluster: ClusterState,
-        done: @escaping ([Outcome]) -> Void
+        _ places: [Place], refusesEmptyRestart: Bool, within time: Duration, runtime: CoreRuntime, localNode: LocalNode,
+        liveCluster: LiveCluster, peerClient: any PeerClient, cluster: ClusterState, done: @escaping ([Outcome]) -> Void
     ) {
+        self.refusesEmptyRestart = refusesEmptyRestart
         (self.places, self.done) = (places, done)
         (self.runtime, self.cluster) = (runtime, cluster)
         self.localNode = localNode
@@ -141,31 +153,40 @@ final class UncleanElection {
             if case .waits(let nodes) = verdict {
                 unreadable[group] = lost.reports.filter(\.isUnreadable).map(\.member.node).filter(nodes.contains).min()
             }
+            if case .refound(let node, let term) = verdict {
+                let isMirror = image.topics[place.topic].flatMap { image.mirrors[$0.id] }?.phase.followsSource ?? false
+                losses[group] = Loss(restartsEmpty: lost.last(on: node).index == .zero, epoch: isMirror ? nil : term.leaderEpoch)
+            }
             verdicts.append((group, verdict))
         }
         if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
         // Before the notifications, because another core can elect a leader at once.
         let started = Set(orphans.compactMap(\.group))
         var waits: [RaftGroupID: [NodeID]] = [:]
+        var recovered: [RaftGroupID] = []
         for (group, verdict) in verdicts {
             switch verdict {
             case .isWell: break
             case .waits(let nodes): waits[group] = nodes
-            case .refound(let node, let term): peerClient.notify(node, of: RefoundGroup(group: group, after: term))
+            case .refound where isRefused(group): waits[group] = []
+            case .refound(let node, let term):
+                peerClient.notify(node, of: RefoundGroup(group: group, after: term))
+                recovered.append(group)
             }
         }
-        let recovered = verdicts.compactMap { group, verdict -> RaftGroupID? in if case .refound = verdict { group } else { nil } }
         InterruptedTransactions(runtime: runtime, liveCluster: liveCluster, peerClient: peerClient) { [self] areAborted in
             mayCommitInPart = !areAborted
             finish(waits, before: started)
         }.abort(in: recovered, image)
     }
 
+    private func isRefused(_ group: RaftGroupID) -> Bool { refusesEmptyRestart && losses[group]?.restartsEmpty == true }
+
     private func startAgainLater() {
         _ = runtime.setTimer(at: runtime.now + Self.stepDownCheck) { [self] in
             UncleanElection(
-                places, within: deadline - runtime.now, runtime: runtime, localNode: localNode, liveCluster: liveCluster,
-                peerClient: peerClient, cluster: cluster, done: done
+                places, refusesEmptyRestart: refusesEmptyRestart, within: deadline - runtime.now, runtime: runtime, localNode: localNode,
+                liveCluster: liveCluster, peerClient: peerClient, cluster: cluster, done: done
             ).start()
         }
     }
@@ -173,7 +194,7 @@ final class UncleanElection {
     private var termOfNow: Term { Term(afterLossAt: runtime.environment.clock.wallTime) }
 
     /// Waits until the recoverable groups have leaders, or until the deadline.
-    /// - Parameter waits: the groups that cannot be recovered yet, with the nodes that they wait for.
+    /// - Parameter waits: the groups that are not recovered now, with the nodes that they wait for.
     private func finish(_ waits: [RaftGroupID: [NodeID]], before: Set<RaftGroupID>? = nil) {
         let started = before ?? Set(orphans.compactMap(\.group))
         let open = orphans.contains { place in place.group.map { waits[$0] == nil } ?? false }
@@ -200,13 +221,16 @@ final class UncleanElection {
 
     private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]], _ started: Set<RaftGroupID>) -> Outcome {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
-            Outcome(topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message))
+            Outcome(
+                topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message),
+                loss: place.group.flatMap { losses[$0] })
         }
         guard let group = place.group else { return made(.unknownTopicOrPartition, place.unknown(in: cluster.metadata)) }
         if stillLed.contains(group) {
             return made(.eligibleLeadersNotAvailable, "has lost its majority, but its replicas have not noticed that yet: try again")
         }
         guard started.contains(group) else { return made(.electionNotNeeded) }
+        if isRefused(group) { return made(.eligibleLeadersNotAvailable, "has no replica left") }
         if let nodes = waits[group] {
             let text = unreadable[group].map(Self.describeUnreadable) ?? Self.describeWait(for: nodes, present: present)
             return made(.eligibleLeadersNotAvailable, text)

@@ -11,8 +11,11 @@ struct RecoverGroups: AsyncParsableCommand {
         discussion: """
             Use this for partitions, coordinators and metadata that have no leader because their nodes came back with empty disks, \
             so that fewer than a majority of the replicas still have data. The most complete remaining replica becomes the only one, \
-            and the others are rebuilt from it. If no replica remains, the partition restarts empty. Records, offsets and topics \
-            that existed only on the lost disks are lost. Stop all transactional producers first.
+            and the others are rebuilt from it. Records, offsets and topics that existed only on the lost disks are lost. Committed \
+            offsets past the remaining records are lowered. Stop all transactional producers first.
+
+            If a partition or a coordinator has no replica left, the command says what it would lose, leaves it offline, and exits \
+            with status 1. With --accept-loss it restarts empty.
 
             Data that may still come back is never discarded. While a node is down whose disk may hold the missing data, the command \
             reports this and changes nothing. If that disk is lost, first start the node with an empty data directory.
@@ -25,7 +28,7 @@ struct RecoverGroups: AsyncParsableCommand {
             EXAMPLES
               martlet cluster recover                 # shows which partitions have no leader
               martlet cluster recover --execute
-              martlet cluster recover --execute --topic orders:3 --output json
+              martlet cluster recover --execute --topic orders:3 --accept-loss --output json
               martlet cluster recover --execute --restored /var/lib/martlet
             """)
 
@@ -38,6 +41,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @Flag(help: "Apply the changes.") var execute = false
 
+    @Flag(help: "Restart empty the partitions and coordinators that have no replica left.") var acceptLoss = false
+
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     struct Place: Encodable, Equatable {
@@ -45,13 +50,20 @@ struct RecoverGroups: AsyncParsableCommand {
         var isRecovered: Bool
         /// Why it was not recovered, or what is left to do.
         var problem: String?
+        /// What it has lost by restarting empty, or would lose.
+        var loses: String?
+
+        var text: String {
+            guard isRecovered else { return problem ?? "has no leader" }
+            let result: String = loses.map { "restarted empty, and lost \($0)" } ?? "recovered"
+            return problem.map { "\(result), but \($0)" } ?? result
+        }
     }
 
-    /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
-    private static let metadata = "__cluster_metadata"
-    private static let transactions = "__transaction_state"
+    private static let metadata = RecoveryElection.metadata
+    private static let transactions = RecoveryElection.transactions
     /// The transaction coordinators come first, because the later elections have them abort transactions.
-    private static let coordinators = [transactions, "__consumer_offsets"]
+    private static let coordinators = [transactions, RecoveryElection.groups]
 
     func validate() throws {
         if !restored.isEmpty, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
@@ -83,10 +95,13 @@ struct RecoverGroups: AsyncParsableCommand {
         case .json: try Console.json(places)
         case .table:
             if places.isEmpty { Console.line("everything has a leader") }
-            for place in places { Console.line("\(place.name): \(place.problem ?? (place.isRecovered ? "recovered" : "has no leader"))") }
+            for place in places { Console.line("\(place.name): \(place.text)") }
             if !places.isEmpty, !execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
+        }
+        if !acceptLoss, places.contains(where: { $0.loses != nil }) {
+            Console.note("if the lost disks cannot return, add --accept-loss: what has no replica left then restarts empty")
         }
         if places.contains(where: { $0.isRecovered && $0.name.hasPrefix(Self.transactions) }) {
             Console.note("restart all transactional producers: from feature level 10 on, they are fenced and their transactions aborted")
@@ -111,7 +126,12 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        try await orphans(client).map { Place(name: "\($0)", isRecovered: false) }
+        let partitions = try await orphans(client).map { Place(name: "\($0)", isRecovered: false) }
+        guard topic.isEmpty else { return partitions }
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        guard account.shardsWithoutLeader > 0 else { return partitions }
+        let problem = "no leader in \(account.shardsWithoutLeader.counting("shard"))"
+        return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
     }
 
     /// The selected partitions that have no leader or no majority.
@@ -128,27 +148,36 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func recover(_ client: KafkaClient) async throws -> [Place] {
-        var results: [ElectionResult] = []
+        let election = RecoveryElection(client, acceptsLoss: acceptLoss)
+        var outcomes: [RecoveryElection.Outcome] = []
         // Recover in order. The nodes must register their new identities in the metadata before they can take part in the other groups.
         if topic.isEmpty {
-            results = try await client.electUnclean([(Self.metadata, [])])
-            guard results.allSatisfy({ $0.error.isNone || $0.error == .electionNotNeeded }) else { return places(results) }
+            outcomes = try await election.run([Self.metadata: []])
+            guard outcomes.allSatisfy(\.error.isNone) else { return outcomes.map { Self.place(of: $0) } }
             // A node that was waiting for the recovery serves this request only once it has replayed the metadata.
             _ = try await client.moves()
-            for name in Self.coordinators { results += try await client.electUnclean([(name, [])]) }
+            for name in Self.coordinators { outcomes += try await election.run([name: []]) }
         }
         let orphans = Dictionary(grouping: try await orphans(client), by: \.topic)
-        if !orphans.isEmpty {
-            results += try await client.electUnclean(orphans.sorted { $0.key < $1.key }.map { ($0.key, $0.value.map(\.partition)) })
+        outcomes += try await election.run(orphans.mapValues { $0.map(\.partition) })
+        let offsets = await LostOffsets(after: outcomes, client)
+        for group in offsets.loweredGroups {
+            Console.note("group \(group): its committed offsets were past the remaining records, and were lowered to their end")
         }
-        return places(results)
+        return outcomes.map { Self.place(of: $0, offsetProblem: offsets.problems[$0.place]) }
     }
 
-    private func places(_ results: [ElectionResult]) -> [Place] {
-        results.filter { $0.error != .electionNotNeeded }.map { result in
-            Place(
-                name: "\(result.place)", isRecovered: result.error.isNone,
-                problem: result.message?.isEmpty == false ? result.message : result.error.isNone ? nil : result.error.message)
+    private static func place(of outcome: RecoveryElection.Outcome, offsetProblem: String? = nil) -> Place {
+        let message: String? = outcome.message?.isEmpty == false ? outcome.message : nil
+        var place = Place(name: "\(outcome.place)", isRecovered: outcome.error.isNone)
+        if outcome.restartsEmpty { place.loses = outcome.contents }
+        if place.isRecovered {
+            let problems: [String] = [message.map { String($0.trimmingPrefix("recovered, but ")) }, offsetProblem].compactMap(\.self)
+            place.problem = problems.isEmpty ? nil : problems.joined(separator: "; ")
+        } else {
+            let reason: String = message ?? outcome.error.message
+            place.problem = outcome.restartsEmpty ? "\(reason): restarting it empty loses \(outcome.contents)" : reason
         }
+        return place
     }
 }

@@ -1,0 +1,88 @@
+import DisplayText
+package import KafkaClient
+import KafkaMessages
+import KafkaProtocol
+
+/// Lowers the committed offsets that are past the records which a recovery has kept.
+///
+/// New records get the lost offsets. A consumer that resumed from such a commit would skip them, unless it validates leader epochs.
+package struct LostOffsets {
+    /// The groups whose offsets were lowered, in order.
+    package private(set) var loweredGroups: [String] = []
+    /// What the operator has to do for a partition, because a group may still skip its records.
+    package private(set) var problems: [TopicPartition: String] = [:]
+
+    private let client: KafkaClient
+    private var lostEpochs: [TopicPartition: Int32] = [:]
+    /// The offset of the first record after the recovery, where it is known already.
+    private var ends: [TopicPartition: Int64] = [:]
+
+    package init(after outcomes: [RecoveryElection.Outcome], _ client: KafkaClient) async {
+        self.client = client
+        let coordination: [String] = [RecoveryElection.metadata, RecoveryElection.groups, RecoveryElection.transactions]
+        for outcome in outcomes where outcome.error.isNone && !coordination.contains(outcome.place.topic) {
+            lostEpochs[outcome.place] = outcome.lostEpoch
+            if outcome.restartsEmpty { ends[outcome.place] = 0 }
+        }
+        guard !lostEpochs.isEmpty else { return }
+        // A shard without a replica has no offsets, but the groups of the other shards cannot be listed while it has no leader.
+        guard !outcomes.contains(where: { $0.place.topic == RecoveryElection.groups && !$0.error.isNone }) else {
+            giveUp(because: "a group coordinator has no leader")
+            return
+        }
+        do throws(KafkaClientError) {
+            for group in try await client.listGroups() where group.type != "share" { try await lowerOffsets(of: group.id) }
+        } catch {
+            giveUp(because: "\(error)")
+        }
+    }
+
+    private mutating func giveUp(because reason: String) {
+        for place in lostEpochs.keys {
+            problems[place] = "committed offsets may be past its records (\(reason)): check them with `martlet groups describe`"
+        }
+    }
+
+    private mutating func lowerOffsets(of group: String) async throws(KafkaClientError) {
+        let committed = try await client.committedOffsets(of: group)
+        var lowered: [TopicPartition: GroupOffset] = [:]
+        for (place, old) in committed {
+            // A commit with a later epoch is for records from after the recovery.
+            guard let epoch = lostEpochs[place], old.leaderEpoch ?? epoch <= epoch else { continue }
+            let end = try await end(of: place, epoch: epoch)
+            if old.offset > end { lowered[place] = GroupOffset(offset: end, metadata: old.metadata) }
+        }
+        guard !lowered.isEmpty else { return }
+        do throws(KafkaClientError) {
+            try await client.commitOffsets(lowered, of: group)
+            loweredGroups.append(group)
+        } catch {
+            guard error.code == .unknownMemberId else { throw error }
+            // Only its members can commit for a group. Those that commit leader epochs notice the loss by themselves.
+            for (place, new) in lowered where committed[place]?.leaderEpoch == nil {
+                let remedy = "martlet groups reset-offsets \(group.shellWord) --topic \(place.topic):\(place.partition)"
+                let text = "group \(group) would skip new records: stop it, and run `\(remedy) --to-offset \(new.offset) --execute`"
+                problems[place] = problems[place].map { "\($0); \(text)" } ?? text
+            }
+        }
+    }
+
+    /// Not the log end, because producers may have written since the recovery.
+    private mutating func end(of place: TopicPartition, epoch: Int32) async throws(KafkaClientError) -> Int64 {
+        if let end = ends[place] { return end }
+        let partition = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with {
+            ($0.partition, $0.leaderEpoch) = (place.partition, epoch)
+        }
+        let request = OffsetForLeaderEpochRequest.with { $0.topics = [.with { ($0.topic, $0.partitions) = (place.topic, [partition]) }] }
+        let end = try await client.retrying { [client] () async throws(KafkaClientError) -> Int64 in
+            let leader = try await client.topic(place.topic).partitions.first { $0.index == place.partition }?.leader ?? -1
+            guard leader >= 0 else { throw .refused(.leaderNotAvailable, about: "\(place)", detail: nil) }
+            let result = try await client.send(request, to: .node(leader)).topics.first?.partitions.first
+            try result?.errorCode.require("\(place)", nil)
+            guard let end = result?.endOffset, end >= 0 else { throw .invalid("\(place) does not report where its lost epoch ends") }
+            return end
+        }
+        ends[place] = end
+        return end
+    }
+}

@@ -1,0 +1,56 @@
+"""After a recovery has lost records, new ones get their offsets. Every group that existed must get the new records."""
+
+import contextlib
+import re
+from collections.abc import Callable
+
+import pytest
+from confluent_kafka import Consumer
+
+from harness.cluster import Cluster
+from harness.majority import lose_disk
+from harness.waiting import until
+from harness.workers import Worker
+
+pytestmark = [pytest.mark.sleeps(seconds=20), pytest.mark.timeout(300)]
+
+
+def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(3, {"limits.groups.shards": 2, "group.initial.rebalance.delay.ms": 0})
+    cluster.nodes[0].martlet("topics", "create", "other", "--partitions", "1")
+    cluster.nodes[0].martlet("topics", "create", "mail", "--partitions", "1", "--replication-factor", "1")
+    victim = cluster.leader("mail", 0)
+    first = next(node for node in cluster.nodes if node is not victim)
+
+    with contextlib.ExitStack() as stack:
+        worker = Worker("java", first.address, "mailers", "mail")
+        stack.callback(worker.kill)
+
+        def is_working() -> bool:
+            first.martlet("produce", "mail", stdin="lost\n")
+            return bool(worker.values)
+
+        until("the worker gets a record", is_working, pause=0.5)
+        worker.close()
+        # These offsets have no leader epoch, so no consumer could notice that their records are lost.
+        for group in ("stopped", "running"):
+            first.martlet("groups", "reset-offsets", group, "--topic", "mail", "--to-offset", "1", "--create", "--execute")
+        member = Consumer({"bootstrap.servers": first.address, "group.id": "running", "session.timeout.ms": 120_000, "log_level": 0})
+        with contextlib.closing(member):
+            member.subscribe(["other"])
+            until("the member has joined", lambda: member.poll(0.1) is None and member.assignment())
+            lose_disk(victim)
+            victim.start()
+            assert victim.says("no leader can be elected for mail-0")
+            said = first.martlet("cluster", "recover", "--execute", "--accept-loss", status=None)
+            assert "mail-0: restarted empty, and lost all its records, but group running would skip new records" in said
+            assert "group stopped: its committed offsets" in said
+        first.martlet("produce", "mail", stdin="first\nsecond\n")
+        (remedy,) = re.findall("`martlet (groups reset-offsets .*?)`", said)
+        first.martlet(*remedy.split())
+        for group in ("stopped", "running"):
+            assert first.martlet("consume", "mail", "--group", group).startswith("first\nsecond\n")
+
+        successor = Worker("java", first.address, "mailers", "mail")
+        stack.callback(successor.kill)
+        until("the share group gets the new records", lambda: set(successor.values) == {"first", "second"}, timeout=120)
