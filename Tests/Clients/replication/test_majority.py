@@ -203,6 +203,9 @@ def test_the_metadata_is_not_recovered_while_a_node_without_a_vote_is_down(new_c
     survivor, *emptied = cluster.nodes
     added = cluster.add()
     cluster.wait_healthy()
+    lacking = command(survivor, "check-backup", "4", status=1)
+    assert "lacks the committed offsets" in lacking and "lacks t-0, t-1, t-2" in lacking
+    until("a coordinator's node completes the backup", lambda: "has every partition" in survivor.martlet("cluster", "check-backup", "1", "4", status=None))
     for node in [added, *emptied]:
         lose_disk(node)
     for node in emptied:

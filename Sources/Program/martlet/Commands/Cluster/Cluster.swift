@@ -18,7 +18,7 @@ struct Cluster: ParsableCommand {
             """,
         subcommands: [
             ClusterStatus.self, ClusterNodes.self, DrainNode.self, ActivateNode.self, TransferLeaders.self, AddNode.self, RemoveNode.self,
-            RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
+            CheckBackup.self, RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
         ])
 }
 
