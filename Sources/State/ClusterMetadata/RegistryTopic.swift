@@ -44,7 +44,7 @@ package enum RegistryTopic {
         guard let own = image.topics[name]?.id else { return decision }
         let refusal = OperationError(
             .invalidRequest,
-            "\(name) holds the schema registry. Deleting it needs Alter on the cluster, and nodes without schema-registry.listen")
+            "\(name) holds the schema registry. Deleting it needs Alter on the cluster, and that no node has schema-registry.listen")
         let commands = decision.commands.filter { if case .deleteTopic(own) = $0 { false } else { true } }
         return MetadataDecision(commands, decision.value.map { $0.flatMap { $0.id == own ? .failure(refusal) : .success($0) } })
     }

@@ -1,6 +1,7 @@
 """Schemas survive what records survive, and the id of a lost schema is not given to another."""
 
 import shutil
+import struct
 from collections.abc import Callable
 
 import pytest
@@ -14,7 +15,7 @@ from harness.node import Node
 from harness.restore import CONFIG, TIERED, flush, restore, write
 from harness.schemas import REGISTRY, TOPIC, call, framed, record, register
 from harness.waiting import DEADLINE, until
-from harness.wire import Wire
+from harness.wire import Wire, string
 
 pytestmark = pytest.mark.sleeps(seconds=20)
 
@@ -79,3 +80,17 @@ def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cl
 
     new = until("a schema is registered", lambda: attempt(first, "new").get("id"))
     assert new > lost and [ids(node) for node in cluster.nodes] == [[new]] * 3
+
+
+def test_a_node_without_the_registry_does_not_delete_its_topic(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(1, {**REGISTRY, "limits.groups.shards": "2"})
+    first = cluster.nodes[0]
+    kept = register(first, "t-value", record("kept"))
+    assert "--schema-registry-listen" in first.martlet("cluster", "add-node", "2", "--print")
+    cluster.config = None
+    added = cluster.add()
+    with Wire(added.host, added.port) as wire:
+        # DeleteTopics v0. A client library would send it to the controller.
+        response = wire.call(20, 0, struct.pack(">i", 1) + string(TOPIC) + struct.pack(">i", 30_000))
+        assert response.array(lambda: (response.string(), response.i16())) == [(TOPIC, KafkaError.INVALID_REQUEST)]
+    assert ids(first) == [kept]

@@ -1,5 +1,6 @@
 import Authentication
 import ClusterMetadata
+import Environment
 import Foundation
 import Gateway
 import Node
@@ -86,6 +87,29 @@ struct ClusterSecuritySettingsTests {
         ]
         #expect(command.text == expected.joined(separator: " "))
         #expect(command.secrets == ["listener.name.sasl_ssl.plain.sasl.jaas.config"])
+    }
+
+    @Test(arguments: [("two:8081", "HOST:8081"), ("0.0.0.0:8081", "0.0.0.0:8081"), ("127.0.0.1:8081", "127.0.0.1:8081")])
+    func aNewNodeServesTheSchemaRegistryLikeTheOthers(address: String, expected: String) throws {
+        let settings = try options("schema-registry.listen: \(address)").describedSettings
+        let command = try NewNodeCommand(node: 3, peers: "2@two:9094", like: 2, settings: settings.mapValues { $0 })
+        #expect(command.text.hasSuffix("--schema-registry-listen \(expected)"))
+    }
+
+    @Test func theSettingsOfOneNodeProtectTheWholeCluster() throws {
+        var image = MetadataImage()
+        for id in [NodeID(1), NodeID(2)] { image.replay(.registerNode(NodeRecord(id: id, directory: 1, rack: nil, endpoints: []))) }
+        func register(_ node: Int32, _ text: String) throws -> [Bool] {
+            image.replay(.registerSecurity(NodeID(node), try #require(try options(text).node.security)))
+            let settings = ClusterWideSettings(image)
+            return [settings.servesRegistry, settings.hasArchive, !settings.allowsTopicDeletion]
+        }
+        _ = try register(1, "schema-registry.listen: 127.0.0.1:8081\narchive: s3://records/a\ndelete.topic.enable: false")
+        let withPlainNode = try register(2, "num.partitions: 1")
+        #expect(withPlainNode == [true, true, true])
+        #expect(SecurityFindings(image).problems(of: NodeID(1)).isEmpty)
+        let allPlain = try register(1, "num.partitions: 1")
+        #expect(allPlain == [false, false, false])
     }
 
     @Test func theAddressPlaceholderDiffersFromListenerNames() throws {

@@ -66,10 +66,10 @@ struct ConfigAlterer {
         guard !wanted.isEmpty else { return done(outcomes) }
         let alterations = wanted.map(\.alteration)
         let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
-        let hasArchive = localNode.environment.archive != nil
-        controllerClient.perform({ image in
+        controllerClient.perform({ [localNode] image in
             image.alterConfigs(
-                alterations, node: node, staticConfigs: statics, hasArchive: hasArchive, limits: limits, validateOnly: validateOnly)
+                alterations, node: node, staticConfigs: statics, hasArchive: localNode.hasArchive(in: image), limits: limits,
+                validateOnly: validateOnly)
         }) { result in
             for (position, wanted) in wanted.enumerated() {
                 switch result {

@@ -53,7 +53,7 @@ struct DeleteTopicsHandler: RequestHandler {
             : message.topicNames.map { name in
                 .with { $0.name = name }
             }
-        guard cluster.settings[BrokerConfigs.deleteTopicEnable] else {
+        guard cluster.settings[BrokerConfigs.deleteTopicEnable], ClusterWideSettings(cluster.metadata).allowsTopicDeletion else {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
             return Self.respond(asked.map { Self.failure($0, OperationError(.deletionDisabled), code) }, request)
         }
@@ -66,7 +66,8 @@ struct DeleteTopicsHandler: RequestHandler {
         refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
         let mayDeleteRegistry = !registry.isEnabled && accessControl.access(of: request).hasOnCluster(.alter)
         controllerClient.perform { [selectors] image in
-            mayDeleteRegistry ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)
+            mayDeleteRegistry && !ClusterWideSettings(image).servesRegistry
+                ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)
         } done: { [selectors, refused] result in
             charge.settle(result) { $0.partitions.count }
             switch result {

@@ -32,6 +32,12 @@ struct SettingProblems: ProblemSource {
                     "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
                     remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
         }
+        if localNode.environment.archive == nil, ClusterWideSettings(image).hasArchive {
+            problems.append(
+                .init(
+                    .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
+                    remedy: "give all nodes the same `archive` settings, and restart those that change"))
+        }
         // Every node has the same metadata, so one of them reports its limits.
         if liveCluster.leader(of: .metadata)?.node == localNode.id { problems += metadataLimits(image) }
         return problems

@@ -29,7 +29,7 @@ package final class TopicCreator {
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
         let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
-        let hasArchive = localNode.environment.archive != nil
+        let hasArchive = localNode.hasArchive(in: cluster.metadata)
         let offline = cluster.offlineNodes
         controllerClient.perform(
             { image in
@@ -41,7 +41,7 @@ package final class TopicCreator {
     /// What a new topic gets if it specifies nothing.
     package var topicDefaults: TopicDefaults {
         cluster.metadata.topicDefaults(
-            node: localNode.id, staticConfigs: localNode.staticConfigs, hasArchive: localNode.environment.archive != nil)
+            node: localNode.id, staticConfigs: localNode.staticConfigs, hasArchive: localNode.hasArchive(in: cluster.metadata))
     }
 
     /// The id contains the time of creation. Offsets that were committed before that time belong to an earlier topic of the same name.

@@ -62,7 +62,7 @@ extension TopicPlan {
         let node = context.node
         self.init(
             link: link, node: node.id, staticConfigs: node.staticConfigs, limits: node.limits.metadata,
-            hasArchive: node.environment.archive != nil, offline: context.gateway.cluster.offlineNodes)
+            hasArchive: node.hasArchive(in: context.image), offline: context.gateway.cluster.offlineNodes)
     }
 }
 

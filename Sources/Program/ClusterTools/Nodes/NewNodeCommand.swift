@@ -30,7 +30,8 @@ package struct NewNodeCommand {
         let host = settings.values.contains { $0?.contains("HOST") == true } ? "NEW_ADDRESS" : "HOST"
         self.host = host
         var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen \(host):\(modelPeer?.port ?? 9094)"]
-        words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: modelPeer?.host.isLoopbackHost == false)
+        let spansMachines = modelPeer?.host.isLoopbackHost == false
+        words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: spansMachines)
         words.append("--data-dir DIRECTORY")
         var (secrets, files): ([String], [String]) = ([], [])
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
@@ -43,6 +44,10 @@ package struct NewNodeCommand {
                 // scripts/certs names a node's files after the node.
                 value = value.replacing("node-\(model).", with: "node-\(node).")
                 if !files.contains(value) { files.append(value) }
+            }
+            if key == OwnKey.registryListen.rawValue, let address = HostPort(value), !address.isOnAllAddresses {
+                let staysLocal = spansMachines && address.host.isLoopbackHost
+                if !staysLocal { value = "\(host):\(address.port)" }
             }
             words += OwnKey(rawValue: key).map { [$0.flagName, Self.quoted(value)] } ?? ["--set", Self.quoted("\(key)=\(value)")]
         }

@@ -16,7 +16,9 @@ extension NodeSecurity {
     init(_ options: ServeOptions, _ settings: ListenerSettings) throws(ConfigurationError) {
         let spansMachines = try options.peerAddresses().map { !$0.advertised.host.isLoopbackHost } ?? false
         let (reset, secret) = (BrokerConfigs.groupResetOperation.definition, BrokerConfigs.delegationTokenSecretKey)
-        var compared: [String: String] = [:]
+        let hasArchive = options.given.contains { $0.key == OwnKey.archive.rawValue && !$0.value.isEmpty }
+        var compared = ClusterWideSettings.registration(
+            servesRegistry: options.node.servesRegistry, hasArchive: hasArchive, staticConfigs: options.node.settings)
         compared[reset.name] = options.node.settings[reset.name] ?? reset.defaultValue
         compared[secret.name] = secret.value(in: options.node.settings).isEmpty ? "unset" : "set"
         // A node that enforces ACLs differs from both in more than this setting.

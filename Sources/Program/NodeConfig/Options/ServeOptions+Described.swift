@@ -4,7 +4,7 @@ extension ServeOptions {
         .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing,
         .queueBroker, .queueFiler, .leaderReturnDelay,
         .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy, .registryURL, .registryUser,
-        .registryPasswordFile, .registryCA,
+        .registryPasswordFile, .registryCA, .registryListen, .registryListener,
     ]
 
     /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is

@@ -81,14 +81,14 @@ package struct ServeOptions {
             case .plaintext(let warning): warnings.append(warning)
             }
         }
+        registry = try RegistryPortOptions(effective, listeners)
+        node.servesRegistry = registry != nil
         node.security = try NodeSecurity(self, settings)
         if let unsafe = node.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: nil) }) {
             warnings.append("UNSAFE: \(unsafe.text); \(unsafe.remedy)")
         }
         admin = try settings.admin()
         console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
-        registry = try RegistryPortOptions(effective, listeners)
-        node.servesRegistry = registry != nil
         warnings += settings.warnings
         files = settings.files
         let idle = (node.settings.keys.filter { BrokerConfigs.definition($0)?.effect == .stored } + kafkaOnly).sorted()

@@ -70,7 +70,8 @@ package struct NodeSecurity: Hashable, Sendable {
     package let listeners: [Listener]
     /// nil if the node does not enforce ACLs: it has no authorizer, or runs a trial.
     package let exemptions: AclExemptions?
-    /// Other settings that decide who a client is or what it may do. The health verdict compares them among the nodes that have them.
+    /// Other settings that decide who a client is or what it may do, and those of ``ClusterWideSettings``. The health verdict compares them
+    /// among the nodes that have them.
     package let settings: [String: String]
 
     package init(listeners: [Listener], exemptions: AclExemptions?, settings: [String: String] = [:]) {

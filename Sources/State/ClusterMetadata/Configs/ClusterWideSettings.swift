@@ -1,0 +1,40 @@
+import Environment
+
+/// What the nodes' own settings mean for the whole cluster. Any node may receive a request or become the controller, so a rule that
+/// protects data must not depend on the settings of that one node.
+///
+/// The nodes register these settings in ``NodeSecurity/settings``. A node registers a key only with its one protective value, so the
+/// health verdict finds no difference while a rolling restart changes it. Nodes of release 0.4.0 register none.
+package struct ClusterWideSettings {
+    private static let registryKey = "node.serves.registry"
+    private static let archiveKey = "node.has.archive"
+
+    private let image: MetadataImage
+
+    package init(_ image: MetadataImage) { self.image = image }
+
+    /// What a node has to register.
+    package static func registration(servesRegistry: Bool, hasArchive: Bool, staticConfigs: [String: String]) -> [String: String] {
+        var registered: [String: String] = [:]
+        if servesRegistry { registered[registryKey] = "true" }
+        if hasArchive { registered[archiveKey] = "true" }
+        if !BrokerConfigs.deleteTopicEnable.value(in: staticConfigs) { registered[BrokerConfigs.deleteTopicEnable.name] = "false" }
+        return registered
+    }
+
+    /// Whether any node serves the schema registry.
+    package var servesRegistry: Bool { isRegistered(Self.registryKey) }
+
+    /// Whether any node has tiered storage.
+    package var hasArchive: Bool { isRegistered(Self.archiveKey) }
+
+    /// Whether `delete.topic.enable` is true on every node.
+    package var allowsTopicDeletion: Bool {
+        image.nodes.keys.allSatisfy { node in
+            let registered = image.security.nodes[node]?.settings ?? [:]
+            return BrokerSettings(of: node, in: image, staticConfigs: registered)[BrokerConfigs.deleteTopicEnable]
+        }
+    }
+
+    private func isRegistered(_ key: String) -> Bool { image.security.nodes.values.contains { $0.settings[key] != nil } }
+}
