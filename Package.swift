@@ -345,7 +345,7 @@ let package = Package(
                 "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
                 "Coordination", "Journal", "RecordLog", "Replication", "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls",
-                "ArchiveFormat", "ShareDelivery", bytes,
+                "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(

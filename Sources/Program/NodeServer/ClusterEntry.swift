@@ -34,6 +34,9 @@ struct ClusterEntry {
                 throw ConfigurationError(
                     "\(options.dataDirectory) is empty, and join-only forbids a new cluster: mount the data, or give --peers")
             }
+            guard known != nil || options.expectedNodes == 1 else {
+                throw ConfigurationError("\(options.dataDirectory) is empty, and expected-nodes waits for other nodes: give --peers")
+            }
             let cluster = known ?? ClusterIdentity(number: max(1, random.next()), founders: [own])
             guard cluster.founders == [own] else {
                 let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
@@ -52,7 +55,7 @@ struct ClusterEntry {
         configuration.features = PeerFeatures(known: options.node.features)
         let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
         let mesh = PeerMesh(configuration, loops: loops, log: { level, message in environment.log(level, message) })
-        let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node)))
+        let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node), nodeCount: options.expectedNodes))
         try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
         if let known {
             if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
@@ -116,11 +119,11 @@ struct ClusterEntry {
                 continue
             }
             let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
+            let count = router.missingCount
+            let others = count > 0 ? "\(count) more of the expected-nodes" : "the node with the lowest id"
             // [waiting_for_peers] A new cluster needs all nodes in `peers` to bootstrap. Remedy: Start them, and check their addresses and
             // certificates.
-            logger.warning(
-                "still waiting for \(missing.isEmpty ? "the node with the lowest id" : "nodes \(missing)") to form the cluster [waiting_for_peers]"
-            )
+            logger.warning("still waiting for \(missing.isEmpty ? others : "nodes \(missing)") to form the cluster [waiting_for_peers]")
         }
     }
 

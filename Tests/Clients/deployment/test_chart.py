@@ -127,7 +127,11 @@ def test_the_hook_checks_all_removals_together(shell: Callable, new_cluster: Cal
     peers = ",".join(f"{number}@{addresses[number]}" for number in range(3))
     for number, (node, rack) in enumerate(zip(cluster.nodes, "aabcc", strict=True)):
         node.arguments = ["--node-id", str(number), "--peers", peers, "--peer-listen", addresses[number], "--set", f"broker.rack={rack}"]
+        node.arguments += ["--expected-nodes", "5"]
+    for node in cluster.nodes[:4]:
         node.launch()
+    assert cluster.nodes[0].says("still waiting for 1 more of the expected-nodes"), "the absent pod may have a cluster's data"
+    cluster.nodes[4].launch()
     for node in cluster.nodes:
         node.wait_ready()
 

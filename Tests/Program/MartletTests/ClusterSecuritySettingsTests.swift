@@ -80,7 +80,7 @@ struct ClusterSecuritySettingsTests {
             node: 3, peers: "1@one:9094,2@two:9094", like: 2, settings: settings.mapValues { $0.isEmpty ? nil : $0 })
         let expected = [
             "martlet serve --node-id 3 --peers 1@one:9094,2@two:9094 --peer-listen HOST:9094",
-            "--listen LOCAL://127.0.0.1:9092,SASL_SSL://0.0.0.0:9093 --advertised SASL_SSL://HOST:19093 --data-dir DIRECTORY",
+            "--listen LOCAL://127.0.0.1:9092,SASL_SSL://0.0.0.0:9093 --advertised SASL_SSL://HOST:19093 --data-dir DIRECTORY --join-only",
             "--set listener.security.protocol.map=LOCAL:PLAINTEXT --set sasl.enabled.mechanisms=PLAIN",
             "--tls-certificate /etc/node-3.pem --tls-ca /etc/ca.pem --set 'super.users=User:a;User:b' --tls-key /etc/node-3.key",
             "--config SECRETS",

@@ -2,7 +2,8 @@
 # Starts a node with the settings that differ between pods.
 set -eu
 id=${POD##*-}
-if [ "$id" -ge "$(cat /etc/martlet/chart/replicas)" ]; then
+replicas=$(cat /etc/martlet/chart/replicas)
+if [ "$id" -ge "$replicas" ]; then
     echo "node $id has no Service and no certificate: add nodes with helm upgrade --set replicas=N, not with kubectl scale" >&2
     exit 1
 fi
@@ -13,6 +14,8 @@ if [ -n "${EXTERNAL_HOST:-}" ]; then
 fi
 set -- --node-id "$id" --advertised "$advertised" --peer-advertised "$host:9094"
 if [ -s /tmp/rack ]; then set -- "$@" --set "broker.rack=$(cat /tmp/rack)"; fi
-# The first three nodes bootstrap the cluster.
+# The first three nodes bootstrap the cluster, but only once all pods have shown that they have none.
+# A variable, because an older image would reject the flag.
+export MARTLET_EXPECTED_NODES="$replicas"
 if [ "$id" -ge 3 ]; then set -- "$@" --join-only; fi
 exec martlet serve "$@"

@@ -11,11 +11,16 @@ package struct Founding: Sendable {
     private let own: VoterID
     /// All nodes that are to bootstrap the cluster, including this one.
     private let expected: Set<NodeID>
+    private let nodeCount: Int
     private var introduced: [NodeID: PeerIntroduction] = [:]
 
-    /// - Parameter peers: the other nodes, as the configuration names them.
-    package init(own: VoterID, peers: [NodeID]) {
+    /// - Parameters:
+    ///   - peers: the other nodes, as the configuration names them.
+    ///   - nodeCount: how many nodes must be connected, including this one. Those outside `peers` do not become voters, but may reveal an
+    ///     existing cluster.
+    package init(own: VoterID, peers: [NodeID], nodeCount: Int) {
         self.own = own
+        self.nodeCount = nodeCount
         expected = Set(peers).union([own.node])
     }
 
@@ -28,13 +33,16 @@ package struct Founding: Sendable {
     /// The expected peers that have not introduced themselves yet, sorted.
     package var missing: [NodeID] { expected.filter { $0 != own.node && introduced[$0] == nil }.sorted() }
 
+    /// How many nodes must still connect, whether they are among the peers or not.
+    package var missingCount: Int { max(0, nodeCount - 1 - introduced.count) }
+
     /// The cluster that this node belongs to; nil if that is not known yet.
     /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it. With nil, it only joins.
     package func outcome(number: UInt64?) -> ClusterIdentity? {
         for peer in introduced.values.sorted(by: { $0.voter < $1.voter }) where peer.cluster != 0 {
             return ClusterIdentity(number: peer.cluster, founders: peer.founders)
         }
-        guard let number, missing.isEmpty, expected.min() == own.node else { return nil }
+        guard let number, missing.isEmpty, missingCount == 0, expected.min() == own.node else { return nil }
         let others = introduced.values.filter { expected.contains($0.voter.node) }.map(\.voter)
         return ClusterIdentity(number: max(1, number), founders: (others + [own]).sorted())
     }

@@ -28,6 +28,9 @@ package final class PeerEventRouter: PeerEvents {
     /// The nodes that the bootstrap is still waiting for.
     package var missing: [NodeID] { state.withLock { $0.founding.missing } }
 
+    /// How many more nodes the bootstrap needs, including those outside the peers.
+    package var missingCount: Int { state.withLock { $0.founding.missingCount } }
+
     /// Whether a connection attempt has ended for each of these nodes.
     package func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }
 

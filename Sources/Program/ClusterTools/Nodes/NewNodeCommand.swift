@@ -32,7 +32,7 @@ package struct NewNodeCommand {
         var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen \(host):\(modelPeer?.port ?? 9094)"]
         let spansMachines = modelPeer?.host.isLoopbackHost == false
         words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: spansMachines)
-        words.append("--data-dir DIRECTORY")
+        words.append("--data-dir DIRECTORY --join-only")
         var (secrets, files): ([String], [String]) = ([], [])
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
             let key = ListenerSettings.canonical(name)
@@ -58,6 +58,7 @@ package struct NewNodeCommand {
     /// What the operator has to fill in or provide.
     package func instructions(for node: Int32) -> [String] {
         var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
+        lines.append("Also set join-only on the existing nodes. If they lose their disks, they then wait for this node's data.")
         if !files.isEmpty {
             lines.append(
                 "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) \(host)): "

@@ -174,6 +174,11 @@ extension OwnKey {
             About(
                 "boolean", "false", allowed: "true or false",
                 "With an empty data directory, wait for an existing cluster and never bootstrap one. Set it once the cluster exists.")
+        case .expectedNodes:
+            About(
+                "number", "the nodes in peers", allowed: "1 or more",
+                "Bootstrap a cluster only once this many nodes have connected, including those outside peers. One of them may have the "
+                    + "data of an existing cluster.")
         case .ephemeral:
             About(
                 "boolean", "false", allowed: "true or false",

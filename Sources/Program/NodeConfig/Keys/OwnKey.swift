@@ -43,6 +43,7 @@ package enum OwnKey: String, CaseIterable {
     case featureLevelMax = "feature-level-max"
     case acceptDataLoss = "accept-data-loss"
     case joinOnly = "join-only"
+    case expectedNodes = "expected-nodes"
     case ephemeral
     case readyFile = "ready-file"
     case logLevel = "log-level"

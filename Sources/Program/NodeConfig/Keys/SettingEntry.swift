@@ -38,7 +38,7 @@ extension SettingEntry {
         self.init(
             name: key.rawValue, alsoCalled: key.kafkaNames,
             type: [.ephemeral, .acceptDataLoss, .joinOnly].contains(key)
-                ? "boolean" : [.cores, .leaderReturnDelay, .featureLevelMax].contains(key) ? "int" : "string",
+                ? "boolean" : [.cores, .leaderReturnDelay, .featureLevelMax, .expectedNodes].contains(key) ? "int" : "string",
             standard: about.standard,
             allowed: about.allowed, changes: key == .advertised ? .live : .atStart, meaning: about.documentation,
             environment: key.environmentName, flag: key.flagName)

@@ -13,6 +13,8 @@ package struct ServeOptions {
     package var isEphemeral = false
     /// Whether an empty data directory must not lead to a new cluster.
     package var joinsOnly = false
+    /// How many nodes must have connected before a cluster is bootstrapped, including this one.
+    package var expectedNodes = 1
     /// Where to report the ports once the node serves clients; `-` for standard output.
     package var readyFile: String?
     /// Where clients connect; at least one.
@@ -155,6 +157,9 @@ package struct ServeOptions {
                 key == .ephemeral ? \.isEphemeral : key == .joinOnly ? \.joinsOnly : \.node.acceptsDataLoss
             self[keyPath: flag] = isOn
             if key == .acceptDataLoss, isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
+        case .expectedNodes:
+            guard let count = Int(value), count >= 1 else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            expectedNodes = count
         case .readyFile:
             guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             readyFile = value

@@ -77,6 +77,7 @@ struct Serve: AsyncParsableCommand {
     @Flag(help: ArgumentHelp(OwnKey.ephemeral.about.documentation)) var ephemeral = false
     @Flag(help: ArgumentHelp(OwnKey.acceptDataLoss.about.documentation)) var acceptDataLoss = false
     @Flag(help: ArgumentHelp(OwnKey.joinOnly.about.documentation)) var joinOnly = false
+    @Option(help: .about(.expectedNodes)) var expectedNodes: String?
     @Option(help: .about(.readyFile), completion: .file()) var readyFile: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
@@ -103,7 +104,7 @@ struct Serve: AsyncParsableCommand {
             (.archiveAddressing, archiveAddressing), (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption),
             (.archiveKMSKey, archiveKmsKey), (.leaderReturnDelay, leaderReturnDelayMs),
             (.archiveProxy, archiveProxy), (.ephemeral, ephemeral ? "true" : nil), (.readyFile, readyFile),
-            (.acceptDataLoss, acceptDataLoss ? "true" : nil), (.joinOnly, joinOnly ? "true" : nil),
+            (.acceptDataLoss, acceptDataLoss ? "true" : nil), (.joinOnly, joinOnly ? "true" : nil), (.expectedNodes, expectedNodes),
             (.registryListen, schemaRegistryListen), (.registryListener, schemaRegistryListener),
             (.registryURL, consoleSchemaRegistryUrl), (.registryUser, consoleSchemaRegistryUser),
             (.registryPasswordFile, consoleSchemaRegistryPasswordFile), (.registryCA, consoleSchemaRegistryCa),
