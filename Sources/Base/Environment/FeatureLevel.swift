@@ -84,4 +84,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// A partition logs its unclean election, which starts the share groups that have no start offset.
+    public static let recoveryNotices = FeatureLevel(15)
 }

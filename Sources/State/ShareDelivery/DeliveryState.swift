@@ -178,6 +178,11 @@ package struct DeliveryTable: Hashable, Sendable {
     /// On a mirror, a group may start at an offset that only the source has reached.
     package func hasStart(past logEnd: Int64) -> Bool { states.values.contains { $0.end > logEnd } }
 
+    /// Gives a start offset to the groups that have none.
+    package mutating func startRemaining(at offset: Int64) {
+        for (group, state) in states where !state.hasStarted { states[group]?.apply(.start(offset)) }
+    }
+
     package mutating func lowerStarts(to logEnd: Int64) {
         for (group, state) in states where state.end > logEnd { states[group]?.end = logEnd }
     }

@@ -63,10 +63,15 @@ import Testing
     }
 
     @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {
-        for kind in 16...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
+        for kind in 16...UInt8.max where kind != 33 { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
         #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 0)) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 1, 0])) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer()) == nil)
+    }
+
+    @Test func theNoticeOfAnUncleanElectionKeepsItsBytes() {
+        expect(.shareRecovery(ShareRecoveryCommand(startOffset: 7)), isEncodedAs: Self.bytes(kind: 33, value: 7))
+        #expect(PartitionEntry(decoding: Self.bytes(kind: 33, value: -1)) == nil)
     }
 }

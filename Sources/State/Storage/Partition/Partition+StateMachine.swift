@@ -74,6 +74,7 @@ extension Partition: StateMachine {
         case .archive(let command): return command.replay(entry, in: state)
         case .publishing(let command): command.replay(in: state)
         case .shares(let command): command.replay(in: state)
+        case .shareRecovery(let command): command.replay(in: state)
         case .mirror(let command): command.replay(entry, in: state)
         }
         return true
@@ -104,6 +105,12 @@ extension Partition: StateMachine {
         let hadLeader = replica.applied > LogIndex(1)
         let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
         return PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
+    }
+
+    /// Always logged, because the entries that create a share group's state may not be applied yet.
+    package func noticeOfUncleanElection() -> ByteBuffer? {
+        guard replica.featureLevel >= FeatureLevel.recoveryNotices else { return nil }
+        return ShareRecoveryCommand(startOffset: state.logStart).frame.encoded
     }
 
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }

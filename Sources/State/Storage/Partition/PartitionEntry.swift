@@ -15,6 +15,7 @@ enum PartitionEntry: Equatable, Sendable {
     case archive(ArchivingCommand)
     case publishing(PublishingCommand)
     indirect case shares(ShareCommand)
+    case shareRecovery(ShareRecoveryCommand)
     indirect case mirror(MirrorCommand)
 
     /// The batch that the entry appends to the log, if any.
@@ -39,6 +40,7 @@ enum PartitionEntry: Equatable, Sendable {
         case .archive(let command): command.frame.encoded
         case .publishing(let command): command.frame.encoded
         case .shares(let command): command.frame.encoded
+        case .shareRecovery(let command): command.frame.encoded
         case .mirror(let command): command.frame.encoded
         }
     }
@@ -64,6 +66,7 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = ArchivingCommand(frame) { return .archive(command) }
         if let command = PublishingCommand(frame) { return .publishing(command) }
         if let command = ShareCommand(frame) { return .shares(command) }
+        if let command = ShareRecoveryCommand(frame) { return .shareRecovery(command) }
         if let command = MirrorCommand(frame) { return .mirror(command) }
         return nil
     }

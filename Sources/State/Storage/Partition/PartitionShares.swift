@@ -82,6 +82,29 @@ struct ShareCommand: PartitionCommand {
     }
 }
 
+/// The first entry after an unclean election. Since `FeatureLevel.recoveryNotices`.
+///
+/// The entry in which a share group chose its start offset may be lost. If the group chose again, `latest` would skip the new records.
+struct ShareRecoveryCommand: PartitionCommand {
+    typealias Section = DeliveryTable
+
+    /// The log start offset of the replica that continues.
+    let startOffset: Int64
+
+    private static let kind: UInt8 = 33
+
+    init(startOffset: Int64) { self.startOffset = startOffset }
+
+    init?(_ frame: CommandFrame) {
+        guard frame.kind == Self.kind, frame.value >= 0, !frame.hasPayload else { return nil }
+        startOffset = frame.value
+    }
+
+    var frame: CommandFrame { CommandFrame(kind: Self.kind, value: startOffset) }
+
+    func replay(in partition: PartitionState) { partition[shares: ShareCommand.WriteKey()].startRemaining(at: startOffset) }
+}
+
 /// Passes on the role changes of a core's partitions that have share groups or mirrors, and the size of the followers' delivery state.
 final class PartitionObserver {
     var shareRoleChanged: (RaftGroupID) -> Void = { _ in }

@@ -7,6 +7,7 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
+import ShareDelivery
 import Testing
 
 @Suite struct LostMajorityTests {
@@ -99,6 +100,40 @@ import Testing
         let partition = try #require(gateway.metadata.current.partition("t", 0))
         let epoch = try #require(gateway.leaders.leader(of: partition.group)).term.leaderEpoch
         #expect((0..<epoch).contains(accepted.lostEpoch))
+    }
+
+    @Test func aShareGroupWithoutAStartOffsetStartsAtTheFirstRecordAfterAnUncleanElection() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        let topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", 1, 3) }
+        let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
+        let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
+        try #require(created.topics.map(\.errorCode) == [ErrorCode.none])
+        let survivor = try #require(cluster.members[1])
+        let partition = try #require(survivor.node.gateway.metadata.current.partition("t", 0)).group
+        func startOffset(after operation: ShareStateOperation) throws -> Int64 {
+            let requests = [operation, .describe(from: 0, rangesMax: 0)].map {
+                ShareStateRequest(group: "workers", partition: partition, operation: $0)
+            }
+            var outcomes: [ShareStateClient.Outcome] = []
+            for request in requests {
+                outcomes = []
+                survivor.cores[0].gateway.shareStates.perform([request]) { outcomes = $0 }
+                try cluster.run(until: "the leader responds") { !outcomes.isEmpty }
+            }
+            return try outcomes[0].get().startOffset
+        }
+        let before = try startOffset(after: .initialize(epoch: 1, startOffset: -1))
+        #expect(before == -1)
+        try cluster.advance(by: .seconds(1))
+        for id in [2, 3] as [Int32] { try cluster.stop(id) }
+        for id in [2, 3] as [Int32] { try cluster.startEmpty(id) }
+        try cluster.advance(by: .seconds(3))
+        try cluster.run(until: "the partition has a leader") {
+            for core in survivor.cores { core.replication.refound(partition, after: Term(100)) }
+            return survivor.node.gateway.leaders.leader(of: partition).map { $0.term > Term(100) } ?? false
+        }
+        let after = try startOffset(after: .initialize(epoch: 2, startOffset: -1))
+        #expect(after == 0)
     }
 
     @Test func aNodeThatIsOnlyDownIsNotLost() throws {
