@@ -145,7 +145,8 @@ def test_a_partition_whose_only_disk_is_lost_restarts_empty_on_request(new_clust
     victim.start()
     assert victim.says(f"no leader can be elected for single-{lost}", 30) and victim.says("martlet cluster recover --execute")
     assert f"single-{lost}" in command(first, "recover", status=1)
-    assert f"single-{lost}: recovered" in command(first, "recover", "--execute")
+    assert f"single-{lost}: has no replica left: restarting it empty loses all its records" in command(first, "recover", "--execute", status=1)
+    assert f"single-{lost}: restarted empty, and lost all its records" in command(first, "recover", "--execute", "--accept-loss")
     cluster.wait_healthy()
     assert "everything has a leader" in command(first, "recover")
 
@@ -202,6 +203,9 @@ def test_the_metadata_is_not_recovered_while_a_node_without_a_vote_is_down(new_c
     survivor, *emptied = cluster.nodes
     added = cluster.add()
     cluster.wait_healthy()
+    lacking = command(survivor, "check-backup", "4", status=1)
+    assert "lacks the committed offsets" in lacking and "lacks t-0, t-1, t-2" in lacking
+    until("a coordinator's node completes the backup", lambda: "has every partition" in survivor.martlet("cluster", "check-backup", "1", "4", status=None))
     for node in [added, *emptied]:
         lose_disk(node)
     for node in emptied:

@@ -30,8 +30,9 @@ package struct NewNodeCommand {
         let host = settings.values.contains { $0?.contains("HOST") == true } ? "NEW_ADDRESS" : "HOST"
         self.host = host
         var words = ["martlet serve --node-id \(node) --peers", Self.quoted(peers), "--peer-listen \(host):\(modelPeer?.port ?? 9094)"]
-        words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: modelPeer?.host.isLoopbackHost == false)
-        words.append("--data-dir DIRECTORY")
+        let spansMachines = modelPeer?.host.isLoopbackHost == false
+        words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: spansMachines)
+        words.append("--data-dir DIRECTORY --join-only")
         var (secrets, files): ([String], [String]) = ([], [])
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
             let key = ListenerSettings.canonical(name)
@@ -44,6 +45,10 @@ package struct NewNodeCommand {
                 value = value.replacing("node-\(model).", with: "node-\(node).")
                 if !files.contains(value) { files.append(value) }
             }
+            if key == OwnKey.registryListen.rawValue, let address = HostPort(value), !address.isOnAllAddresses {
+                let staysLocal = spansMachines && address.host.isLoopbackHost
+                if !staysLocal { value = "\(host):\(address.port)" }
+            }
             words += OwnKey(rawValue: key).map { [$0.flagName, Self.quoted(value)] } ?? ["--set", Self.quoted("\(key)=\(value)")]
         }
         if !secrets.isEmpty { words.append("--config SECRETS") }
@@ -53,6 +58,7 @@ package struct NewNodeCommand {
     /// What the operator has to fill in or provide.
     package func instructions(for node: Int32) -> [String] {
         var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
+        lines.append("Also set join-only on the existing nodes. If they lose their disks, they then wait for this node's data.")
         if !files.isEmpty {
             lines.append(
                 "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) \(host)): "
