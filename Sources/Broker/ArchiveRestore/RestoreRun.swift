@@ -13,11 +13,8 @@ struct RestoreRun {
         case takingOwnership
         /// The former owner may have written until it lost the archive.
         case replanning
-        /// Settings and ACLs come first, so that they apply to the topics from their first moment.
-        case restoringClusterState
-        case creatingTopics
-        case awaitingRecords
-        case restoringOffsets([PlannedTopic], extents: [String: [Int32: Range<Int64>]])
+        /// The kinds of state that are left, each after those that it refers to.
+        case restoring(ArraySlice<ReplicatedState>)
         case releasingConsumers([PlannedTopic])
         /// The cluster's first recovery point may have been taken before the offsets were there.
         case flushing([PlannedTopic])
@@ -38,8 +35,13 @@ struct RestoreRun {
     private var failures: [String] = []
     /// The topics and offsets that are not restored because the cluster has others.
     private var conflicts: [String] = []
+    /// The topics whose records can be read, and the offsets of their partitions.
+    private var readable: [PlannedTopic] = []
+    private var extents: [String: [Int32: Range<Int64>]] = [:]
 
     private var request: RestoreRequest { plan.request }
+    /// A topic's own cluster has its offsets, and a copy there needs none.
+    private var restored: [PlannedTopic] { readable.filter { $0.usesArchive && !$0.isCopy } }
     private var executor: PlanExecutor { PlanExecutor(plan: plan, context: context) }
 
     init(_ plan: RestorePlan, pending: PendingRestore?, newArchiveID: String, _ context: RestoreContext) {
@@ -68,7 +70,7 @@ struct RestoreRun {
         switch phase {
         case .announcing:
             reportOwner()
-            return plan.changesOwner && !request.isDryRun ? .writingHandover : .restoringClusterState
+            return plan.changesOwner && !request.isDryRun ? .writingHandover : beginRestoring()
         case .writingHandover:
             try plan.content.handover.write(for: clusterID, at: context.clock.wallTime, in: store)
             return .takingOwnership
@@ -77,21 +79,11 @@ struct RestoreRun {
             return .replanning
         case .replanning:
             plan = try RestorePlan(request, context)
-            return .restoringClusterState
-        case .restoringClusterState:
-            reportPlan()
-            failures += try executor.restoreClusterState(isDryRun: request.isDryRun, report: context.report)
-            return .creatingTopics
-        case .creatingTopics:
-            try executor.createTopics(heldBy: pending, validateOnly: request.isDryRun, report: context.report)
-            return .awaitingRecords
-        case .awaitingRecords:
-            let (readable, extents) = awaitRecords()
-            // A topic's own cluster has its offsets, and a copy there needs none.
-            return .restoringOffsets(readable.filter { $0.usesArchive && !$0.isCopy }, extents: extents)
-        case .restoringOffsets(let topics, let extents):
-            try restoreOffsets(of: topics, extents: extents)
-            return failures.isEmpty && !request.isDryRun ? .releasingConsumers(topics) : .finished
+            return beginRestoring()
+        case .restoring(var states):
+            if let state = states.popFirst() { try restore(state) }
+            guard states.isEmpty else { return .restoring(states) }
+            return failures.isEmpty && !request.isDryRun ? .releasingConsumers(restored) : .finished
         case .releasingConsumers(let topics):
             if pending != nil { try context.cluster.record(nil) }
             return !request.isReadOnly && context.target.knowsOwners && !topics.isEmpty ? .flushing(topics) : .finished
@@ -106,6 +98,24 @@ struct RestoreRun {
             try executor.trimHandover(of: topics)
             return .finished
         case .finished: violated("a finished restore takes no further step")
+        }
+    }
+
+    private func beginRestoring() -> Phase {
+        reportPlan()
+        return .restoring(ReplicatedState.archived[...])
+    }
+
+    private mutating func restore(_ state: ReplicatedState) throws {
+        switch state {
+        case .settings: failures += try executor.restoreClusterState(isDryRun: request.isDryRun, report: context.report)
+        case .schemas, .records:
+            try executor.createTopics(of: state, heldBy: pending, validateOnly: request.isDryRun, report: context.report)
+            awaitRecords(of: state)
+        // One request creates a share group together with its delivery state.
+        case .deliveries: break
+        case .groups: try restoreOffsets(of: restored)
+        case .producers, .publishing, .mirroring: violated("a restore returns only the state that is archived")
         }
     }
 
@@ -124,9 +134,8 @@ struct RestoreRun {
             .show(restoresAll: request.topics.isEmpty, at: context.clock.wallTime)
     }
 
-    private mutating func awaitRecords() -> (readable: [PlannedTopic], extents: [String: [Int32: Range<Int64>]]) {
-        var (readable, extents) = ([PlannedTopic](), [String: [Int32: Range<Int64>]]())
-        for (number, topic) in plan.topics.enumerated() {
+    private mutating func awaitRecords(of state: ReplicatedState) {
+        for (number, topic) in plan.topics.enumerated() where topic.kind == state {
             let progress = "\(number + 1) of \(plan.topics.count), \(topic.name.plain()):"
             do {
                 if !request.isDryRun, topic.usesArchive { extents[topic.name] = try executor.awaitRecords(of: topic) }
@@ -137,10 +146,9 @@ struct RestoreRun {
                 failures.append("\(topic.name.plain()): \(error)")
             }
         }
-        return (readable, extents)
     }
 
-    private mutating func restoreOffsets(of topics: [PlannedTopic], extents: [String: [Int32: Range<Int64>]]) throws {
+    private mutating func restoreOffsets(of topics: [PlannedTopic]) throws {
         let held = try executor.topics(heldBy: pending)
         let waiting = request.isReadOnly ? [:] : plan.inventory.handover?.topics ?? [:]
         let unfinished = topics.filter { $0.state == .new || waiting[$0.restore.entry.topic.id] != nil }

@@ -170,6 +170,8 @@ struct PlannedTopic {
         "the cluster has a different topic with that name, or this one restored with other options, such as --read-only. "
         + "Repeat the earlier run's options, restore it with --as, or stop the clients of the cluster's topic and delete it"
 
+    var kind: ReplicatedState { ReplicatedState(topic: name) }
+
     var usesArchive: Bool { state != .conflict && restore.entry.topic.isArchived }
 
     var gaps: [String] { restore.parts.flatMap { part in part.missing.map { part.history.describe(missing: $0, of: restore.entry) } } }

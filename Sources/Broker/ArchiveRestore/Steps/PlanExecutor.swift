@@ -27,10 +27,12 @@ struct PlanExecutor {
         return failures
     }
 
-    func createTopics(heldBy pending: PendingRestore?, validateOnly: Bool, report: (String) -> Void) throws {
-        guard let first = plan.newTopics.first else { return }
+    /// - Parameter kind: nil for the topics of all kinds.
+    func createTopics(of kind: ReplicatedState? = nil, heldBy pending: PendingRestore?, validateOnly: Bool, report: (String) -> Void) throws {
+        let topics = plan.newTopics.filter { kind == nil || $0.kind == kind }
+        guard let first = topics.first else { return }
         let defaults = try context.cluster.topicDefaults(probing: first.name, replicationFactor: request.replicationFactor)
-        for topic in plan.newTopics {
+        for topic in topics {
             let added = topic.restore.protectingConfigs(against: defaults.configs, at: context.clock.wallTime)
             // A dry run has not restored the cluster-wide settings, which usually make these unnecessary.
             if !added.isEmpty, !request.isDryRun || !request.topics.isEmpty || topic.restore.entry.isUndescribed {

@@ -8,14 +8,18 @@ import TransactionCoordinator
 
 /// The state machine of a kind of coordinator that this node hosts.
 protocol HostedLogic: CoordinatorLogic, SendableMetatype {
+    /// The kind of state that its shards replicate.
+    static var state: ReplicatedState { get }
     static func shards(in client: CoordinatorClient) -> OwnedShards<Self>
 }
 
 extension ConsumerGroups: HostedLogic {
+    static let state = ReplicatedState.groups
     static func shards(in client: CoordinatorClient) -> OwnedShards<ConsumerGroups> { client.groupShards }
 }
 
 extension Transactions: HostedLogic {
+    static let state = ReplicatedState.producers
     static func shards(in client: CoordinatorClient) -> OwnedShards<Transactions> { client.transactionShards }
 }
 

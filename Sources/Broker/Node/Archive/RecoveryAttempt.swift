@@ -35,6 +35,8 @@ final class RecoveryAttempt {
     private var marks: [RaftGroupID: RecoveryMark] = [:]
     private var point = RecoveryPoint()
     private var isHolding = false
+    /// The last is read first.
+    private var uncaptured = ReplicatedState.archived
 
     private static let responseMax: Duration = .seconds(5)
     private static let holdPause: Duration = .milliseconds(2)
@@ -75,22 +77,29 @@ final class RecoveryAttempt {
         require(.holdCommits, of: transactionShards, else: "cannot hold commits, or has a commit that does not finish") { attempt, held in
             let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.configuration.mutant == .recoveryPointWithoutHold
             guard isSettled else { return attempt.after(Self.holdPause) { $0.holdCommits() } }
-            attempt.captureOffsets()
+            attempt.point.takenAt = attempt.context.environment.clock.wallTime.milliseconds
+            attempt.captureNext()
         }
     }
 
-    private func captureOffsets() {
-        point.takenAt = context.environment.clock.wallTime.milliseconds
-        require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, shards in
-            if shards.contains(where: { $0.stableOffset > 0 }) { attempt.captureShareStarts() } else { attempt.captureEnds() }
+    private func captureNext() {
+        guard let state = uncaptured.popLast() else { return releaseCommits() }
+        switch state {
+        case .groups: require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, _ in attempt.captureNext() }
+        case .deliveries: captureDeliveries()
+        case .records: require(.captureEnds, of: partitions, else: "does not report its end") { attempt, _ in attempt.captureNext() }
+        // A restore returns all that the archive has of these, not their state at the point.
+        case .schemas, .settings: captureNext()
+        case .producers, .publishing, .mirroring: violated("a recovery point reads only the state that is archived")
         }
     }
 
-    /// The start offsets of share groups are in the partitions. Like other offsets, all are read before the first end.
-    private func captureShareStarts() {
+    /// The delivery state of share groups is in the partitions.
+    private func captureDeliveries() {
+        guard reported(groupShards).contains(where: { $0.stableOffset > 0 }) else { return captureNext() }
         var byNode: [NodeID: [RaftGroupID]] = [:]
         for mark in partitions { if let node = leaders[mark.group] { byNode[node, default: []].append(mark.group) } }
-        guard !byNode.isEmpty else { return captureEnds() }
+        guard !byNode.isEmpty else { return captureNext() }
         var responses: [[ShareStart]?] = []
         for (node, groups) in byNode.sorted(by: { $0.key < $1.key }) {
             send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
@@ -98,7 +107,7 @@ final class RecoveryAttempt {
                 guard responses.count == byNode.count else { return }
                 guard responses.allSatisfy({ $0 != nil }) else { return attempt.fail("a partition does not report its share groups") }
                 attempt.add(responses.flatMap { $0 ?? [] })
-                attempt.captureEnds()
+                attempt.captureNext()
             }
         }
     }
@@ -118,10 +127,6 @@ final class RecoveryAttempt {
                 point.offsets.append(entry)
             }
         }
-    }
-
-    private func captureEnds() {
-        require(.captureEnds, of: partitions, else: "does not report its end") { attempt, _ in attempt.releaseCommits() }
     }
 
     private func releaseCommits() {
