@@ -22,6 +22,9 @@ package final class PartitionArchiver: PartitionArchiving {
         package var bytes: Int64 = 0
     }
 
+    /// Waits until the archive has everything that the records committed so far can refer to. Its callback gets nil then, or else why not.
+    package typealias Prerequisites = (@escaping (String?) -> Void) -> Void
+
     /// How far a partition is with a flush.
     package enum FlushState { case done, waiting, failing }
 
@@ -175,7 +178,10 @@ package final class PartitionArchiver: PartitionArchiving {
     /// - Parameters:
     ///   - progress: called on this core if the partition may have another job although this one is still running.
     ///   - done: called on this core when the job has succeeded or failed.
-    package func run(_ job: Job, _ access: ArchiveAccess, progress: @escaping () -> Void, done: @escaping () -> Void) {
+    package func run(
+        _ job: Job, _ access: ArchiveAccess, prerequisites: @escaping Prerequisites, progress: @escaping () -> Void,
+        done: @escaping () -> Void
+    ) {
         guard let epoch = partition.leaderEpoch else { return done() }
         let store = access.store
         func rewriting() -> () -> Void {
@@ -189,7 +195,8 @@ package final class PartitionArchiver: PartitionArchiving {
         case .restore: restore(from: access.store.base, epoch, rewriting())
         case .manifest: manifest.write(epoch: epoch, done: done)
         case .refill: refiller.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
-        case .upload(let overwrites): uploads.start(to: store, overwrites: overwrites, epoch: epoch, progress: progress, done: done)
+        case .upload(let overwrites):
+            uploads.start(to: store, overwrites: overwrites, epoch: epoch, prerequisites: prerequisites, progress: progress, done: done)
         case .tidy(let fence): tidier.run(in: store.base, fence, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .merge: merger.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())

@@ -15,3 +15,14 @@ extension ReplicatedState {
     /// The internal topics whose content this kind can refer to.
     package var prerequisiteTopics: [String] { contract.dependencies.compactMap(\.topicName) }
 }
+
+extension TopicRecord {
+    /// Whether no operator has enabled or disabled tiered storage for the topic.
+    package var leavesTieringOpen: Bool { configs[TopicConfigs.remoteStorageEnable.name] == nil }
+
+    /// Enables tiered storage for a topic on which archived state depends. An operator's explicit setting stays.
+    package var tieringCommands: [MetadataCommand] {
+        let update = ConfigUpdate(name: TopicConfigs.remoteStorageEnable.name, value: "true")
+        return leavesTieringOpen ? [.setTopicConfigs(topic: id, [update])] : []
+    }
+}

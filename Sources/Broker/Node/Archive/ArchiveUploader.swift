@@ -17,12 +17,16 @@ final class ArchiveUploader: CoreService {
     /// The partitions that may have a job. Each round sorts it anew.
     private var queue = Deque<RaftGroupID>()
     private var running = (jobs: 0, bytes: Int64(0))
+    private let prerequisites: [UploadPrerequisite]
+    /// Their partitions, if they may have a job. They ignore the limits, because the uploads that wait for them may use those up.
+    private var awaited: Set<RaftGroupID> = []
     let sweeper: SweeperWithoutManifest
 
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
         (self.context, self.status) = (context, status)
         sweeper = SweeperWithoutManifest(context)
         self.features = features
+        prerequisites = ReplicatedState.allCases.compactMap(\.topicName).map { UploadPrerequisite(topic: $0, context) }
         participant = status.flushes.addParticipant()
     }
 
@@ -31,6 +35,7 @@ final class ArchiveUploader: CoreService {
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
         guard features.usesArchive || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
+        if !awaited.isEmpty { startAwaitedJobs(at: now) }
         if !queue.isEmpty, running.jobs < context.limits.archive.uploadsMax { startJobs(at: now) }
         return nextRound
     }
@@ -63,6 +68,7 @@ final class ArchiveUploader: CoreService {
         }
         due.sort { ($1.urgency, $0.group) < ($0.urgency, $1.group) }
         queue = Deque(due.map(\.group))
+        awaited = Set(prerequisites.compactMap(\.group).filter(queue.contains))
     }
 
     private func startJobs(at now: Instant) {
@@ -72,15 +78,40 @@ final class ArchiveUploader: CoreService {
         while running.jobs < limits.archive.uploadsMax, let group = queue.popFirst() {
             guard let archiver = context.engine.partition(group)?.archiver, let job = archiver.nextJob(at: now, access) else { continue }
             guard running.jobs == 0 || running.bytes + job.bytes <= bytesMax else { return queue.prepend(group) }
-            running = (running.jobs + 1, running.bytes + job.bytes)
             queue.append(group)
-            archiver.run(job, access) { [weak self] in
-                self?.lookAgain(at: group)
-            } done: { [weak self] in
-                guard let self else { return }
-                running = (running.jobs - 1, running.bytes - job.bytes)
-                lookAgain(at: group)
-            }
+            start(job, of: group, by: archiver, access)
+        }
+    }
+
+    private func startAwaitedJobs(at now: Instant) {
+        let groups = awaited.sorted()
+        awaited = []
+        guard let access else { return }
+        for group in groups {
+            guard let archiver = context.engine.partition(group)?.archiver, let job = archiver.nextJob(at: now, access) else { continue }
+            start(job, of: group, by: archiver, access)
+        }
+    }
+
+    private func start(_ job: PartitionArchiver.Job, of group: RaftGroupID, by archiver: PartitionArchiver, _ access: ArchiveAccess) {
+        running = (running.jobs + 1, running.bytes + job.bytes)
+        let names = ReplicatedState(topic: context.engine.partition(group)?.settings.topicName ?? "").prerequisiteTopics
+        let needed = prerequisites.filter { names.contains($0.name) }
+        archiver.run(job, access) { done in
+            Self.wait(for: needed[...], done)
+        } progress: { [weak self] in
+            self?.lookAgain(at: group)
+        } done: { [weak self] in
+            guard let self else { return }
+            running = (running.jobs - 1, running.bytes - job.bytes)
+            lookAgain(at: group)
+        }
+    }
+
+    private static func wait(for needed: ArraySlice<UploadPrerequisite>, _ done: @escaping UploadPrerequisite.Done) {
+        guard let first = needed.first else { return done(nil) }
+        first.wait { obstacle in
+            if obstacle == nil { wait(for: needed.dropFirst(), done) } else { done(obstacle) }
         }
     }
 
@@ -88,6 +119,7 @@ final class ArchiveUploader: CoreService {
         // The last partition may have left the archive, and failed to remove its objects.
         features.usesArchive = true
         queue.append(group)
+        if prerequisites.contains(where: { $0.group == group }) { awaited.insert(group) }
         context.wake()
     }
 

@@ -94,12 +94,10 @@ final class RegistryUpkeep {
 
     /// For a cluster that got its archive after the topic. An operator's explicit setting stays.
     private func startArchiving() {
-        let update = RegistryTopic.archiving
-        guard context.environment.archive != nil, log.topic?.configs[update.name] == nil, !isChangingTopic else { return }
+        guard context.environment.archive != nil, log.topic?.leavesTieringOpen == true, !isChangingTopic else { return }
         isChangingTopic = true
         context.gateway.controllerClient.perform { image in
-            guard let topic = image.topics[RegistryTopic.name], topic.configs[update.name] == nil else { return MetadataDecision([], ()) }
-            return MetadataDecision([.setTopicConfigs(topic: topic.id, [update])], ())
+            MetadataDecision(image.topics[RegistryTopic.name]?.tieringCommands ?? [], ())
         } done: { [weak self] (_: Result<Void, MetadataError>) in
             // After a failure, the next poll tries again.
             self?.isChangingTopic = false

@@ -17,7 +17,7 @@ final class ArchiveUploads {
 
         var phase = Phase.reading
         var copy: LogCopy
-        /// Known once the records are read.
+        /// Known once the records are read, and may be sent.
         var segment: ArchivedSegment?
         let done: () -> Void
 
@@ -84,7 +84,10 @@ final class ArchiveUploads {
     // MARK: - Uploading
 
     /// - Parameter overwrites: whether to replace an object that has the same name but other records.
-    func start(to store: any ObjectStore, overwrites: Bool, epoch: Int32, progress: @escaping () -> Void, done: @escaping () -> Void) {
+    func start(
+        to store: any ObjectStore, overwrites: Bool, epoch: Int32, prerequisites: @escaping PartitionArchiver.Prerequisites,
+        progress: @escaping () -> Void, done: @escaping () -> Void
+    ) {
         let settings = partition.settings
         let (place, topic, isCompacted) = (
             settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil || avoidsNames
@@ -105,8 +108,13 @@ final class ArchiveUploads {
             upload.copy = copy
             switch object {
             case .success(let object) where partition.leaderEpoch == epoch:
-                send(object, of: upload, to: store, overwrites: overwrites, epoch)
-                progress()
+                prerequisites { [self] obstacle in
+                    guard obstacle == nil, partition.leaderEpoch == epoch else {
+                        return finish(upload, with: obstacle.map { .archiveUnavailable($0) }, epoch)
+                    }
+                    send(object, of: upload, to: store, overwrites: overwrites, epoch)
+                    progress()
+                }
             case .success: finish(upload, with: nil, epoch)
             case .failure(let error):
                 if !partition.isRemoved { partition.log.adopt(copy) }
