@@ -58,8 +58,8 @@ struct RestoreRun {
         guard case .finished = phase else { return .proceed }
         if checked.changesOwner, !request.isDryRun {
             context.report(
-                "to undo this restore, run `martlet archive reclaim` on the former owner. If that cluster is gone, delete the topics, "
-                    + "and restore again with --owner-epoch \(checked.inventory.source?.epoch ?? 0)")
+                "to undo this restore, run `martlet archive reclaim` on the former owner. If that cluster is gone, delete the topics "
+                    + "except \(RegistryTopic.name), and restore again with --owner-epoch \(checked.inventory.source?.epoch ?? 0)")
         }
         return .finished(failures: failures + conflicts)
     }

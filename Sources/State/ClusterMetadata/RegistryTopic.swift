@@ -41,6 +41,8 @@ package enum RegistryTopic {
         [Result<TopicRecord, OperationError>]
     > {
         let decision = image.deleteTopics(wanted)
+        // A rehearsal's copy must not stand in the way of the next restore. The archive has the original.
+        if ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: image.topics[name]?.configs ?? [:]))?.isReadOnly == true { return decision }
         guard let own = image.topics[name]?.id else { return decision }
         let refusal = OperationError(
             .invalidRequest,

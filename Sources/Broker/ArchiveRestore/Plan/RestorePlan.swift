@@ -7,7 +7,7 @@ import Environment
 package struct RestoreRequest: Sendable {
     /// The ways in which a restore can bring back less than the archive should have. Each needs the operator's consent.
     package enum Loss: CaseIterable, Sendable {
-        case gaps, oldPoint, incomplete, replicas
+        case gaps, oldPoint, incomplete, replicas, schemas
     }
 
     /// Names or ids; empty for all topics, with the settings, users, ACLs and quotas.
@@ -36,6 +36,8 @@ struct RestorePlan {
     let changesOwner: Bool
     /// The losses that the operator has accepted, except gaps, which ``RestoreReport`` shows.
     private(set) var acceptedLosses: [String] = []
+    /// Why the archive's schemas are left out.
+    private let schemaLosses: [String]
 
     /// A recovery point that drops more of a partition needs consent.
     private static let droppedMillisecondsMax: Int64 = 86_400_000
@@ -53,16 +55,26 @@ struct RestorePlan {
         var options = TopicRestore.Options(target: target.clusterID)
         (options.isLatest, options.isReadOnly) = (request.isLatest, request.isReadOnly)
         (options.skipsGaps, options.passesEnds) = (request.accepted.contains(.gaps), target.takesOriginOptions)
-        var topics: [PlannedTopic] = []
-        let ids = Set(target.topics.values)
-        for restore in try TopicRestore.plan(entries, of: inventory, options, in: store) {
+        var (topics, schemaLosses) = ([PlannedTopic](), [String]())
+        let (ids, prerequisites) = (Set(target.topics.values), Self.prerequisites(of: entries, for: request, in: inventory, target))
+        let implied = Set(prerequisites.map(\.topic.id))
+        let all = prerequisites + entries.filter { !implied.contains($0.topic.id) }
+        for restore in try TopicRestore.plan(all, of: inventory, options, in: store) {
+            guard !implied.contains(restore.entry.topic.id) else {
+                switch try RegistryRestore(restore, for: request, owner: inventory.owner?.clusterID, context) {
+                case .planned(let topic): topics.append(topic)
+                case .needless: break
+                case .impossible(let reason): schemaLosses.append("the archive's schemas are not restored: \(reason)")
+                }
+                continue
+            }
             let (source, name) = (restore.entry.topic, request.newName ?? restore.entry.topic.name)
             topics.append(
                 PlannedTopic(
                     restore: restore, name: name, state: try target.state(of: name, for: restore, in: context.cluster),
                     isCopy: source.clusterID == target.clusterID && (request.isReadOnly || ids.contains(source.id))))
         }
-        (self.request, self.inventory, self.topics) = (request, inventory, topics)
+        (self.request, self.inventory, self.topics, self.schemaLosses) = (request, inventory, topics, schemaLosses)
         changesOwner =
             !request.isReadOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners
             && topics.contains(where: \.restore.entry.topic.isArchived)
@@ -74,6 +86,15 @@ struct RestorePlan {
     }
 
     var newTopics: [PlannedTopic] { topics.filter { $0.state == .new } }
+
+    /// The internal topics that the records of these topics can refer to, unless the operator has named them.
+    private static func prerequisites(
+        of entries: [ArchiveInventory.Entry], for request: RestoreRequest, in inventory: ArchiveInventory, _ target: RestoreTarget
+    ) -> [ArchiveInventory.Entry] {
+        let names = Set(entries.filter(\.topic.isArchived).flatMap { ReplicatedState(topic: $0.topic.name).prerequisiteTopics })
+        let named = request.topics.isEmpty ? [] : entries.map(\.topic.name)
+        return names.subtracting(named).sorted().compactMap { inventory.entry($0, for: target.clusterID) }
+    }
 
     /// The listing, which stands in for a lost manifest, would have the later owners' objects too.
     private func requireEarlierManifests() throws {
@@ -104,8 +125,9 @@ struct RestorePlan {
         var refused: [String] = []
         for kind in RestoreRequest.Loss.allCases {
             let found = losses(kind, nodeCount: nodeCount)
-            // A rehearsal may well have fewer nodes.
-            if request.accepted.contains(kind) || request.isReadOnly && kind == .replicas {
+            // A rehearsal may well have fewer nodes, and a copy of single topics may be in a cluster with schemas of its own.
+            let isExpected = request.isReadOnly && (kind == .replicas || kind == .schemas && !request.topics.isEmpty)
+            if request.accepted.contains(kind) || isExpected {
                 if kind != .gaps { acceptedLosses += found }
             } else if !found.isEmpty {
                 refused += found.map { "  \($0)" } + ["    \(Self.advice(on: kind))"]
@@ -131,8 +153,11 @@ struct RestorePlan {
                         "the recovery point drops more than a day of \(topic.name.plain())-\(part.history.place.partition), from offset \(cut) on"
                 }
             }
+        case .schemas: return schemaLosses
         case .replicas:
-            return newTopics.filter { request.replicationFactor == nil && $0.restore.entry.topic.replicationFactor > nodeCount }.map {
+            // The registry's topic gets its replicas back as the cluster grows.
+            let chosen = newTopics.filter { $0.kind == .records }
+            return chosen.filter { request.replicationFactor == nil && $0.restore.entry.topic.replicationFactor > nodeCount }.map {
                 "\($0.name.plain()) had replication factor \($0.restore.entry.topic.replicationFactor), but the running nodes allow only \(nodeCount)"
             }
         }
@@ -147,6 +172,7 @@ struct RestorePlan {
             "Put the objects back, or run `martlet archive flush` if the owner is still running. Otherwise groups may get older offsets "
                 + "or none, and transactions may be incomplete."
         case .replicas: "Start more nodes, or choose a number with --replication-factor."
+        case .schemas: "Remove the cause, or restore into a new cluster. Otherwise consumers may fail to decode records, or decode them wrongly."
         }
     }
 }

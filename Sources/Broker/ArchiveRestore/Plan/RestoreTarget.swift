@@ -13,6 +13,8 @@ package struct RestoreTarget: Sendable {
     let takesOriginOptions: Bool
     /// Whether the cluster's feature level lets it record a `PendingRestore`.
     let holdsConsumers: Bool
+    /// Whether the cluster's feature level allows a schema registry.
+    let servesSchemas: Bool
     /// The id of the archive that the cluster uses; empty if it has used none.
     let archiveID: String
     /// An earlier run that has not finished.
@@ -29,6 +31,7 @@ package struct RestoreTarget: Sendable {
         (self.clusterID, self.nodes, self.topics, self.knowsOwners, self.isOutdated) = (clusterID, nodes, topics, knowsOwners, isOutdated)
         takesOriginOptions = featureLevel >= Int(FeatureLevel.archiveManifest.rawValue)
         holdsConsumers = featureLevel >= Int(FeatureLevel.restoreInProgress.rawValue)
+        servesSchemas = featureLevel >= Int(FeatureLevel.schemaRegistry.rawValue)
         archiveID = BrokerConfigs.archiveID.value(in: settings)
         pending = PendingRestore(BrokerConfigs.archiveRestore.value(in: settings))
     }

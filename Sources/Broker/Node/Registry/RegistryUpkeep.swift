@@ -49,11 +49,17 @@ final class RegistryUpkeep {
     /// An application may reach a new cluster before its restore. A new topic would count from id 1 again, and stand in the restore's way.
     private func checkArchive() {
         isChangingTopic = true
-        guard let store = context.environment.archive, !log.isClusterRestored else { return createTopic() }
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [own = "\(metadata.clusterID)"] _ -> String? in
+        guard let store = context.environment.archive else { return createTopic() }
+        let (own, isRestored) = ("\(metadata.clusterID)", log.isClusterRestored)
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
             do {
-                guard let owner = try ArchiveOwner.read(in: store), owner.clusterID != own else { return nil }
-                return "the archive belongs to another cluster: run `martlet archive restore`, or give this cluster its own prefix"
+                guard let owner = try ArchiveOwner.read(in: store) else { return nil }
+                guard owner.clusterID == own || isRestored else {
+                    return "the archive belongs to another cluster: run `martlet archive restore`, or give this cluster its own prefix"
+                }
+                let topics = try ClusterManifest.read(ownerEpoch: owner.epoch, in: store)?.topics ?? []
+                let isWaiting = topics.contains { $0.name == RegistryTopic.name && $0.isArchived && $0.clusterID != own }
+                return isWaiting ? "the archive has schemas that are not restored: run `martlet archive restore \(RegistryTopic.name)`" : nil
             } catch {
                 return "the archive, which may have earlier schemas, cannot be read: \(error)"
             }

@@ -131,6 +131,18 @@ package struct TopicRestore: Sendable {
 
     package var partitionCount: Int32 { max(entry.topic.partitions, Int32(parts.count)) }
 
+    /// Whether a topic that was restored whole with this origin has everything that this restore would give it.
+    package func isContained(inRestoreFrom origin: ArchiveOrigin) -> Bool {
+        guard origin.topicID == entry.topic.id else { return false }
+        guard !origin.isReadOnly else {
+            // The owner may have archived more since.
+            return options.isReadOnly && origin.ownerEpoch == ownerEpoch && origin.ends == parts.map { Int64?($0.history.endOffset) }
+        }
+        // When a restore is undone, the topic already continues the earlier owner's history. Its epochs began above that history's.
+        return ownerEpoch == nil || ownerEpoch == origin.ownerEpoch
+            || parts.allSatisfy { $0.history.leaderEpoch <= origin.epoch - Self.epochGap }
+    }
+
     // MARK: - Settings
 
     /// The settings that decide which records are deleted.
@@ -177,6 +189,7 @@ package struct TopicRestore: Sendable {
         origin.skipsGaps = options.skipsGaps && parts.contains { $0.history.hasManifest && !$0.missing.isEmpty }
         // After a gap is skipped without the nodes' help, a partition may end before the point.
         if point != nil { origin.ends = parts.map { part in part.recoveryEnd.map { min($0, part.history.endOffset) } } }
+        if point != nil, entry.topic.name == RegistryTopic.name { origin.ends = parts.map { Int64?($0.history.endOffset) } }
         if point == nil, options.passesEnds { (origin.isWhole, origin.ends) = (true, parts.map { Int64?($0.history.endOffset) }) }
         // Most partitions need no end unless the former owner is still uploading.
         if "\(origin)".utf8.count > MetadataLimits().configValueBytesMax { origin.ends = parts.map(\.cut) }
