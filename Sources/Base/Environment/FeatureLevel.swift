@@ -84,4 +84,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// Recovery points have the delivery state of share groups, and a restore returns it.
+    public static let archivedDeliveries = FeatureLevel(15)
 }

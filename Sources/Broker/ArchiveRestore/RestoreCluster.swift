@@ -38,6 +38,7 @@ package protocol RestoreCluster {
     /// By topic and partition. Partitions without a start offset are left out.
     func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]]
 
+    /// Also restores the delivery state of the offsets that have one.
     /// - Parameter offsets: by topic.
     func setStartOffsets(_ offsets: [String: [RecoveryPoint.Offset]], ofShareGroup group: String) throws
 }

@@ -154,10 +154,13 @@ struct RestoreRun {
         let unfinished = topics.filter { $0.state == .new || waiting[$0.restore.entry.topic.id] != nil }
         let offsets = OffsetsRestore(
             topics: topics, content: plan.content, extents: extents, cluster: context.cluster, pending: pending, held: held,
-            unfinished: Set(unfinished.map(\.name))
+            unfinished: Set(unfinished.map(\.name)), takesDeliveries: context.target.takesDeliveries
         ).run(isDryRun: request.isDryRun)
         let groups = "\(offsets.restoredGroups) group\(offsets.restoredGroups == 1 ? "" : "s")"
         context.report("committed offsets of \(groups) \(request.isDryRun ? "would be restored" : "restored")")
+        for group in offsets.redelivering.sorted() {
+            context.report("share group \(group.plain()) gets only its start offsets back, so finished records after them are delivered again")
+        }
         failures += offsets.failures
         failures += held.subtracting(plan.topics.filter(\.usesArchive).map(\.name)).sorted().map {
             "\($0.plain()): an earlier restore of it has not finished. Repeat that command, or delete the topic"

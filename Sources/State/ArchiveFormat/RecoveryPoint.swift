@@ -12,7 +12,8 @@ import RecordLog
 ///     other topics: count 4, each id
 ///     offsets: count 4, each group | topic | count 4, each partition 4 | offset 8 | metadata
 ///     group shards: count 4, each 8
-///     only in version 2, which a point with share groups has: for each entry of the offsets, whether it is of a share group 1
+///     from version 2 on, which a point with share groups has: for each entry of the offsets, whether it is of a share group 1
+///     only in version 3, which a point with delivery state has: for each partition of each entry, length 4 | delivery state
 ///     CRC-32C of the preceding bytes 4
 ///
 /// Numbers are big-endian. A string is preceded by its length in 4 bytes.
@@ -42,6 +43,8 @@ package struct RecoveryPoint: Equatable, Sendable {
         package var partition: Int32
         package var offset: Int64
         package var metadata: String
+        /// For a share group: ShareDelivery's `SavedDeliveries`. Empty if the start offset says everything.
+        package var deliveryState = ByteBuffer()
 
         package init(partition: Int32, offset: Int64, metadata: String) {
             (self.partition, self.offset, self.metadata) = (partition, offset, metadata)
@@ -61,6 +64,7 @@ package struct RecoveryPoint: Equatable, Sendable {
     private static let magic: UInt32 = 0x4D52_5054
     private static let version: UInt16 = 1
     private static let versionWithShareGroups: UInt16 = 2
+    private static let versionWithDeliveries: UInt16 = 3
 
     package init(offsets: [GroupOffsets] = []) { self.offsets = offsets }
 
@@ -89,8 +93,9 @@ package struct RecoveryPoint: Equatable, Sendable {
             for element in list { each(element) }
         }
         writer.write(Self.magic)
-        let hasShareGroups = offsets.contains(where: \.isShareGroup)
-        writer.write(hasShareGroups ? Self.versionWithShareGroups : Self.version)
+        let hasDeliveries = offsets.contains { $0.offsets.contains { $0.deliveryState.readableBytes > 0 } }
+        let hasShareGroups = hasDeliveries || offsets.contains(where: \.isShareGroup)
+        writer.write(hasDeliveries ? Self.versionWithDeliveries : hasShareGroups ? Self.versionWithShareGroups : Self.version)
         writer.write(takenAt)
         write(clusterID)
         write(topics) { topic in
@@ -110,6 +115,10 @@ package struct RecoveryPoint: Equatable, Sendable {
         }
         write(groupShards) { writer.write($0) }
         if hasShareGroups { for entry in offsets { writer.write(UInt8(entry.isShareGroup ? 1 : 0)) } }
+        for offset in hasDeliveries ? offsets.flatMap(\.offsets) : [] {
+            writer.write(UInt32(offset.deliveryState.readableBytes))
+            writer.write(Array(offset.deliveryState.readableBytesView))
+        }
         let finished = writer
         return ByteBuffer(bytes: finished.finishedWithChecksum())
     }
@@ -118,18 +127,30 @@ package struct RecoveryPoint: Equatable, Sendable {
         guard var reader = ByteReader(checksummed: Array(bytes.readableBytesView)), reader.read(UInt32.self) == Self.magic,
             let version = reader.read(UInt16.self)
         else { throw ArchiveObjectError("the object is not a recovery point, or its checksum is wrong") }
-        guard version == Self.version || version == Self.versionWithShareGroups else {
+        guard (Self.version...Self.versionWithDeliveries).contains(version) else {
             throw ArchiveObjectError("the recovery point has format version \(version), which needs a newer version of Martlet")
         }
         guard let takenAt = reader.read(Int64.self), let clusterID = Self.text(&reader), let topics = Self.list(&reader, Self.topic),
-            let otherTopics = Self.list(&reader, Self.text), let offsets = Self.list(&reader, Self.groupOffsets),
+            let otherTopics = Self.list(&reader, Self.text), var offsets = Self.list(&reader, Self.groupOffsets),
             let groupShards = Self.list(&reader, { $0.read(UInt64.self) }),
-            let kinds = reader.readBytes(version == Self.version ? 0 : offsets.count), reader.left == 0
+            let kinds = reader.readBytes(version == Self.version ? 0 : offsets.count),
+            version < Self.versionWithDeliveries || Self.readDeliveries(into: &offsets, &reader), reader.left == 0
         else { throw ArchiveObjectError("the recovery point cannot be decoded") }
         self.init(offsets: offsets)
         for (index, kind) in kinds.enumerated() { self.offsets[index].isShareGroup = kind != 0 }
         (self.takenAt, self.clusterID, self.topics) = (takenAt, clusterID, topics)
         (self.otherTopics, self.groupShards) = (otherTopics, groupShards)
+    }
+
+    /// - Returns: false if bytes are missing.
+    private static func readDeliveries(into entries: inout [GroupOffsets], _ reader: inout ByteReader) -> Bool {
+        for entry in entries.indices {
+            for index in entries[entry].offsets.indices {
+                guard let count = reader.read(UInt32.self), let bytes = reader.readBytes(Int(count)) else { return false }
+                entries[entry].offsets[index].deliveryState = ByteBuffer(bytes: bytes)
+            }
+        }
+        return true
     }
 
     private static func text(_ reader: inout ByteReader) -> String? {

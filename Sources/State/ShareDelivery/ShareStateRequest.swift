@@ -1,4 +1,5 @@
 package import Environment
+package import NIOCore
 
 /// An administrative operation on the delivery state of one share group in one partition.
 package struct ShareStateRequest: Equatable, Sendable {
@@ -23,6 +24,8 @@ package enum ShareStateOperation: Equatable, Sendable {
     case describe(from: Int64, rangesMax: Int32)
     /// Makes failed records available again, with a delivery count of 0. `isForced` includes records that are not known to have failed.
     case redrive(offsets: [Int64], isDryRun: Bool, isForced: Bool)
+    /// Adds ``SavedDeliveries`` to a state that a restore has just reset. Since `FeatureLevel.archivedDeliveries`.
+    case restore(deliveries: ByteBuffer)
 }
 
 /// The result of a ``ShareStateRequest``. -1 stands for none.

@@ -180,6 +180,10 @@ import Testing
         point.offsets = [.init(group: "grüße", topic: "orders", offsets: [.init(partition: 1, offset: 5, metadata: "m")])]
         point.groupShards = [3]
         #expect(try RecoveryPoint(decoding: point.encoded) == point)
+        point.offsets += point.offsets
+        point.offsets[1].isShareGroup = true
+        point.offsets[1].offsets[0].deliveryState = ByteBuffer(string: "state")
+        #expect(try RecoveryPoint(decoding: point.encoded) == point)
         let body = Array(point.encoded.readableBytesView.dropLast(4))
         var (random, rejected) = (SeededRandom(seed: 1), 0)
         for _ in 0..<2000 {

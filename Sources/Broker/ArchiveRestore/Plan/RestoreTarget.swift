@@ -15,6 +15,8 @@ package struct RestoreTarget: Sendable {
     let holdsConsumers: Bool
     /// Whether the cluster's feature level allows a schema registry.
     let servesSchemas: Bool
+    /// Whether the cluster's feature level lets a share group get more than its start offsets back.
+    let takesDeliveries: Bool
     /// The id of the archive that the cluster uses; empty if it has used none.
     let archiveID: String
     /// An earlier run that has not finished.
@@ -32,6 +34,7 @@ package struct RestoreTarget: Sendable {
         takesOriginOptions = featureLevel >= Int(FeatureLevel.archiveManifest.rawValue)
         holdsConsumers = featureLevel >= Int(FeatureLevel.restoreInProgress.rawValue)
         servesSchemas = featureLevel >= Int(FeatureLevel.schemaRegistry.rawValue)
+        takesDeliveries = featureLevel >= Int(FeatureLevel.archivedDeliveries.rawValue)
         archiveID = BrokerConfigs.archiveID.value(in: settings)
         pending = PendingRestore(BrokerConfigs.archiveRestore.value(in: settings))
     }

@@ -1,6 +1,7 @@
 import ArchiveFormat
 import ClusterMetadata
 import DisplayText
+import NIOCore
 
 /// Commits the groups' archived offsets for the restored topics.
 struct OffsetsRestore {
@@ -14,6 +15,8 @@ struct OffsetsRestore {
     let held: Set<String>
     /// The topics whose offsets no earlier run has restored.
     let unfinished: Set<String>
+    /// See ``RestoreTarget/takesDeliveries``.
+    let takesDeliveries: Bool
 
     struct Outcome {
         var restoredGroups = 0
@@ -21,6 +24,8 @@ struct OffsetsRestore {
         var failures: [String] = []
         /// The groups that keep other offsets than the archived ones.
         var overtaken: [String] = []
+        /// The share groups that get only their start offsets in some partition, although the archive has more.
+        var redelivering: Set<String> = []
     }
 
     /// By topic and partition.
@@ -36,8 +41,9 @@ struct OffsetsRestore {
                     let parts = topic.restore.parts
                     let end =
                         topic.state == .new && parts.indices.contains(Int(offset.partition)) ? parts[Int(offset.partition)].endOffset : .max
-                    byGroup[committed.group, default: [:]][topic.name, default: [:]][offset.partition] = RecoveryPoint.Offset(
-                        partition: offset.partition, offset: min(offset.offset, end), metadata: offset.metadata)
+                    var lowered = offset
+                    lowered.offset = min(offset.offset, end)
+                    byGroup[committed.group, default: [:]][topic.name, default: [:]][offset.partition] = lowered
                 }
             }
         }
@@ -63,7 +69,15 @@ struct OffsetsRestore {
                 if let own = committed[topic]?[partition], !held.contains(topic) {
                     if own != offset, unfinished.contains(topic) { kept.append("\(topic)-\(partition) at \(own) instead of \(offset)") }
                 } else {
-                    new[topic, default: []].append(RecoveryPoint.Offset(partition: partition, offset: offset, metadata: archived.metadata))
+                    var entry = RecoveryPoint.Offset(partition: partition, offset: offset, metadata: archived.metadata)
+                    if archived.deliveryState.readableBytes > 0 {
+                        if keepsDeliveries(in: topic, partition) {
+                            entry.deliveryState = archived.deliveryState
+                        } else {
+                            outcome.redelivering.insert(group)
+                        }
+                    }
+                    new[topic, default: []].append(entry)
                 }
             }
         }
@@ -77,5 +91,11 @@ struct OffsetsRestore {
             try isShareGroup ? cluster.setStartOffsets(offsets, ofShareGroup: group) : cluster.commit(offsets, of: group, as: holder)
         }
         if !new.isEmpty { outcome.restoredGroups += 1 }
+    }
+
+    /// New records may get the offsets of missing ones, and must not count as finished.
+    private func keepsDeliveries(in topic: String, _ partition: Int32) -> Bool {
+        let part = topics.first { $0.name == topic }?.restore.parts.dropFirst(Int(partition)).first
+        return takesDeliveries && held.contains(topic) && part?.missing.isEmpty == true
     }
 }

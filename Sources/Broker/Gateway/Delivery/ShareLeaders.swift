@@ -55,6 +55,12 @@ package final class ShareLeaders: CorePart {
         }
     }
 
+    /// For a change of the state that the leader's dispatcher has not planned.
+    func restartLeader(of group: Name, in partition: RaftGroupID) {
+        stopLeaders(of: partition) { $0.group == group }
+        reconcile(partition)
+    }
+
     private func stopLeaders(of partition: RaftGroupID, where isOver: (SharePartitionLeader) -> Bool) {
         let over = (byPartition[partition] ?? [:]).values.filter(isOver).sorted { $0.group < $1.group }
         for leader in over { byPartition[partition]?[leader.group] = nil }
@@ -96,13 +102,13 @@ package final class ShareLeaders: CorePart {
     // MARK: - Reports
 
     /// nil unless this core leads all the partitions.
-    package func startOffsets(in partitions: [RaftGroupID]) -> [ShareStart]? {
-        var starts: [ShareStart] = []
+    package func states(in partitions: [RaftGroupID]) -> [(start: ShareStart, state: DeliveryState)]? {
+        var starts: [(start: ShareStart, state: DeliveryState)] = []
         for partition in partitions {
             guard let table = engine.shares(of: partition)?.table else { return nil }
             for group in table.groups {
                 guard let state = table[group], state.hasStarted else { continue }
-                starts.append(ShareStart(group: group.text, partition: partition, offset: state.startOffset))
+                starts.append((ShareStart(group: group.text, partition: partition, offset: state.startOffset), state))
             }
         }
         return starts

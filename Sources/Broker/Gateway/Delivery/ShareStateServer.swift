@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 package import KafkaProtocol
 import KafkaRecords
@@ -68,7 +69,25 @@ package struct ShareStateServer {
                 guard let leader else { return done(.failure(.groupIdNotFound)) }
                 guard offsets.count <= Self.redrivenMax else { return done(.failure(.invalidRequest)) }
                 redrive(offsets, in: leader, isDryRun: isDryRun, isForced: isForced, done)
+            case .restore(let deliveries): restore(deliveries, for: request, in: shares, done)
             }
+        }
+    }
+
+    /// Only while a restore holds the topic back, so that no member has any of its records.
+    private func restore(_ bytes: ByteBuffer, for request: ShareStateRequest, in shares: PartitionShares, _ done: @escaping (Outcome) -> Void) {
+        let (group, metadata) = (Name(request.group), host.cluster.metadata)
+        guard PendingRestore(in: metadata)?.holds(metadata.topics[shares.topic]) == true, let state = shares.table[group], state.hasStarted,
+            let action = SavedDeliveries.action(restoring: bytes, in: shares.offsets)
+        else { return done(.failure(.invalidRequest)) }
+        do throws(StorageError) {
+            try shares.propose(DeliveryCommand(group: group, epoch: state.epoch, action: action)) { isCommitted in
+                guard isCommitted else { return done(.failure(.notLeaderOrFollower)) }
+                host.restartLeader(of: group, in: request.partition)
+                done(.success(ShareStateResult()))
+            }
+        } catch {
+            done(.failure(.notLeaderOrFollower))
         }
     }
 

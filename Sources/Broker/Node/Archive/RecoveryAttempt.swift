@@ -100,32 +100,25 @@ final class RecoveryAttempt {
         var byNode: [NodeID: [RaftGroupID]] = [:]
         for mark in partitions { if let node = leaders[mark.group] { byNode[node, default: []].append(mark.group) } }
         guard !byNode.isEmpty else { return captureNext() }
-        var responses: [[ShareStart]?] = []
+        var responses: [[ShareSnapshot]?] = []
         for (node, groups) in byNode.sorted(by: { $0.key < $1.key }) {
-            send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
-                responses.append(response ?? nil)
+            requestDeliveries(in: groups, from: node) { attempt, response in
+                responses.append(response)
                 guard responses.count == byNode.count else { return }
                 guard responses.allSatisfy({ $0 != nil }) else { return attempt.fail("a partition does not report its share groups") }
-                attempt.add(responses.flatMap { $0 ?? [] })
+                attempt.point.offsets += DeliveryCapture.offsets(responses.flatMap { $0 ?? [] }, in: attempt.topics)
                 attempt.captureNext()
             }
         }
     }
 
-    private func add(_ starts: [ShareStart]) {
-        let byPartition = Dictionary(grouping: starts, by: \.partition)
-        for topic in topics {
-            var byGroup: [Name: [RecoveryPoint.Offset]] = [:]
-            for (index, partition) in topic.partitions.enumerated() {
-                for start in byPartition[partition.group] ?? [] {
-                    byGroup[Name(start.group), default: []].append(.init(partition: Int32(index), offset: start.offset, metadata: ""))
-                }
-            }
-            for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
-                var entry = RecoveryPoint.GroupOffsets(group: group.text, topic: topic.name, offsets: offsets)
-                entry.isShareGroup = true
-                point.offsets.append(entry)
-            }
+    private func requestDeliveries(in groups: [RaftGroupID], from node: NodeID, then: @escaping (RecoveryAttempt, [ShareSnapshot]?) -> Void) {
+        guard context.replication.featureLevel < FeatureLevel.archivedDeliveries else {
+            return send(ShareStatesCall(partitions: groups), to: node) { attempt, response in then(attempt, response ?? nil) }
+        }
+        send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
+            let starts: [ShareStart]? = response ?? nil
+            then(attempt, starts?.map { ShareSnapshot(start: $0, deliveries: ByteBuffer()) })
         }
     }
 

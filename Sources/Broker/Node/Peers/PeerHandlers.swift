@@ -9,6 +9,7 @@ import MirrorLinks
 import PeerCalls
 import RecordLog
 import Replication
+import ShareDelivery
 import Storage
 import TransactionCoordinator
 
@@ -69,7 +70,10 @@ struct PeerHandlers: Sendable {
         table.add(DeadLettersCall.self) { call, _, respond in
             cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
         }
-        table.add(ShareStartsCall.self) { findShareStarts($0, respond: $2) }
+        table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions) { respond($0?.map(\.start)) } }
+        table.add(ShareStatesCall.self) { call, _, respond in
+            findShareStates(in: call.partitions) { states in environment.readLane.run { respond(states.map(DeliveryCapture.snapshots)) } }
+        }
         addLinkCalls(to: &table)
         return table
     }
@@ -195,10 +199,12 @@ struct PeerHandlers: Sendable {
         }
     }
 
-    private func findShareStarts(_ call: ShareStartsCall, respond: @escaping Respond<ShareStartsCall>) {
+    private func findShareStates(
+        in partitions: [RaftGroupID], respond: @escaping @Sendable ([(start: ShareStart, state: DeliveryState)]?) -> Void
+    ) {
         gather(from: cores) { core in
-            core.gateway.shareLeaders.startOffsets(in: call.partitions.filter(core.context.owns))
-        } done: { (found: [[ShareStart]?]) in
+            core.gateway.shareLeaders.states(in: partitions.filter(core.context.owns))
+        } done: { (found: [[(start: ShareStart, state: DeliveryState)]?]) in
             respond(found.contains { $0 == nil } ? nil : found.flatMap { $0 ?? [] })
         }
     }

@@ -33,6 +33,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     ShareStateCall.self,  // 210
     DeadLettersCall.self,  // 211
     ShareStartsCall.self,  // 212
+    ShareStatesCall.self,  // 213
     MirrorAdminCall.self,  // 220
     PartitionProgressCall.self,  // 221
     GroupArrivalCall.self,  // 222

@@ -68,6 +68,9 @@ extension ShareStateOperation: PeerValue {
             let isDryRun = try Bool(from: &reader)
             let isForced = try Bool(from: &reader)
             self = .redrive(offsets: offsets, isDryRun: isDryRun, isForced: isForced)
+        case 8:
+            let deliveries = try ByteBuffer(from: &reader)
+            self = .restore(deliveries: deliveries)
         case let number: throw EntryCodingError(unknownKind: number, of: "a share state operation")
         }
     }
@@ -94,6 +97,9 @@ extension ShareStateOperation: PeerValue {
             offsets.write(to: &writer)
             isDryRun.write(to: &writer)
             isForced.write(to: &writer)
+        case .restore(let deliveries):
+            writer.int(UInt8(8))
+            deliveries.write(to: &writer)
         }
     }
 }
@@ -293,5 +299,52 @@ package struct ShareStart: PeerValue, Equatable {
         self.group.write(to: &writer)
         self.partition.write(to: &writer)
         self.offset.write(to: &writer)
+    }
+}
+
+/// Like `ShareStartsCall`, with the rest of the delivery state. Since `FeatureLevel.archivedDeliveries`.
+package struct ShareStatesCall: PeerCall {
+    package static let kind: UInt8 = 213
+    package typealias Response = [ShareSnapshot]?
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var partitions: [RaftGroupID]
+
+    package init(partitions: [RaftGroupID]) {
+        self.partitions = partitions
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let partitions = try [RaftGroupID](from: &reader)
+        self.init(partitions: partitions)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.partitions.write(to: &writer)
+    }
+}
+
+/// A share group's delivery state in a partition.
+package struct ShareSnapshot: PeerValue, Equatable {
+    package var start: ShareStart
+    /// See `SavedDeliveries`.
+    package var deliveries: ByteBuffer
+
+    package init(start: ShareStart, deliveries: ByteBuffer) {
+        self.start = start
+        self.deliveries = deliveries
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let start = try ShareStart(from: &reader)
+        let deliveries = try ByteBuffer(from: &reader)
+        self.init(start: start, deliveries: deliveries)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.start.write(to: &writer)
+        self.deliveries.write(to: &writer)
     }
 }

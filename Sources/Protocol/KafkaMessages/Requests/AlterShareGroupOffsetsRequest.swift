@@ -1,8 +1,10 @@
 // Made by schema-compiler from Schemas/AlterShareGroupOffsets.schema. Do not edit: change the schema and run it again.
 
 public import KafkaProtocol
+public import NIOCore
 
-/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records.
+/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records, and
+/// restore delivery state from tiered storage.
 ///
 /// Request, v0, flexible.
 public struct AlterShareGroupOffsetsRequest: RequestMessage {
@@ -114,19 +116,39 @@ extension AlterShareGroupOffsetsRequest {
         public var partitionIndex: Int32 = 0
         /// All versions.
         public var startOffset: Int64 = 0
+        /// All versions, tag 10000.
+        public var deliveryState: ByteBuffer = ByteBuffer()
 
         public init() {}
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             self.partitionIndex = try reader.int32()
             self.startOffset = try reader.int64()
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 10000:
+                    self.deliveryState = try reader.bytes(true)
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.int32(self.partitionIndex)
             writer.int64(self.startOffset)
-            writer.noTags()
+            var tags: UInt32 = 0
+            let hasDeliveryState = self.deliveryState != ByteBuffer()
+            if hasDeliveryState { tags += 1 }
+            writer.tagCount(tags)
+            if hasDeliveryState {
+                let mark = writer.beginTag(10000)
+                writer.bytes(self.deliveryState, true)
+                writer.endTag(mark)
+            }
         }
     }
 }

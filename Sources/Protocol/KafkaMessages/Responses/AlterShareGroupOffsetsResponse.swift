@@ -2,7 +2,8 @@
 
 public import KafkaProtocol
 
-/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records.
+/// Sets the start offsets of a share group (KIP-932). The fields with tags from 10000 on are Martlet's: they redrive failed records, and
+/// restore delivery state from tiered storage.
 ///
 /// Response, v0, flexible.
 public struct AlterShareGroupOffsetsResponse: ThrottledResponse {

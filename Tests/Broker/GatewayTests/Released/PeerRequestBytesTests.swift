@@ -68,6 +68,9 @@ import TransactionCoordinator
         try expectRequest(ShareStartsCall(partitions: Self.groups), "d4", Self.groupBytes)
         let starts = [ShareStart(group: "g", partition: partition, offset: 3)]
         try expectResponse(of: ShareStartsCall.self, starts, "d4", "01", "00000001", "0000000167", partitionBytes, three)
+        try expectRequest(ShareStatesCall(partitions: Self.groups), "d5", Self.groupBytes)
+        let snapshots = [ShareSnapshot(start: starts[0], deliveries: ByteBuffer(string: "g"))]
+        try expectResponse(of: ShareStatesCall.self, snapshots, "d5", "01", "00000001", "0000000167", partitionBytes, three, "0000000167")
     }
 
     @Test func theSchemaRegistryReadsAndForwardsWrites() throws {

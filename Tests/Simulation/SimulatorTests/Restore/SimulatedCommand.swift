@@ -185,7 +185,9 @@ final class SimulatedCommand: RestoreCluster {
         for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
             var topic = AlterShareGroupOffsetsRequest.Topic()
             topic.topic = name
-            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.startOffset) = (entry.partition, entry.offset) } }
+            topic.partitions = entries.map { entry in
+                .with { ($0.partitionIndex, $0.startOffset, $0.deliveryState) = (entry.partition, entry.offset, entry.deliveryState) }
+            }
             request.topics.append(topic)
         }
         try write("set the start offsets of \(group)")

@@ -1,14 +1,17 @@
 import Authorization
 import ClusterMetadata
 import Coordination
+import Environment
 import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 import ShareDelivery
 
 /// AlterShareGroupOffsets, v0: sets the start offsets of a share group without members, and creates the group if there is none.
 ///
-/// With Martlet's tagged fields it redrives failed records instead. The group may then have members.
+/// With Martlet's tagged fields it redrives failed records instead. The group may then have members. Another such field lets a
+/// restore from tiered storage add the rest of the delivery state.
 struct AlterShareGroupOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule { planner in
@@ -77,7 +80,28 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
                     Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
             }
             let results = message.topics.map { Self.result(for: $0, metadata) { result.partitions[$0] ?? .unknownTopicOrPartition } }
-            request.respond(Response.with { ($0.topics, $0.errorMessage) = (results, nil) })
+            let response = Response.with { ($0.topics, $0.errorMessage) = (results, nil) }
+            let isReset = result.partitions.values.allSatisfy(\.isNone)
+            if isReset { restoreDeliveries(message, request, then: response) } else { request.respond(response) }
+        }
+    }
+
+    private func restoreDeliveries(_ message: AlterShareGroupOffsetsRequest, _ request: Request, then response: Response) {
+        var calls: [ShareStateRequest] = []
+        for asked in message.topics {
+            for partition in asked.partitions where partition.deliveryState.readableBytes > 0 {
+                guard let record = cluster.metadata.partition(asked.topic, partition.partitionIndex) else { continue }
+                let operation = ShareStateOperation.restore(deliveries: partition.deliveryState)
+                calls.append(ShareStateRequest(group: message.groupId, partition: record.group, operation: operation))
+            }
+        }
+        guard !calls.isEmpty else { return request.respond(response) }
+        guard cluster.metadata.featureLevel >= FeatureLevel.archivedDeliveries else { return request.respond(Self.failure(.unsupportedVersion)) }
+        shareStates.perform(calls) { results in
+            for case .failure(let code) in results {
+                return request.respond(Self.failure(code, "The start offsets are set, but the delivery state is not restored."))
+            }
+            request.respond(response)
         }
     }
 
