@@ -22,6 +22,12 @@ enum DeliveryCapture {
         return zip(states, allowed).map { ShareSnapshot(start: $0.start, deliveries: SavedDeliveries.encode($0.state, rangesMax: $1)) }
     }
 
+    /// The existing topics that accept the dead letters of these groups.
+    static func deadLetterTopics(of groups: [String], in image: MetadataImage) -> [TopicRecord] {
+        let names = Set(groups.map { ShareDeliveryConfigs.deadLetterTopic.value(in: image.groupConfigs[$0] ?? [:]) })
+        return names.sorted().compactMap { image.topics[$0] }.filter { TopicConfigs.deadLetterGroupEnable.value(in: $0.configs) }
+    }
+
     static func offsets(_ snapshots: [ShareSnapshot], in topics: [TopicRecord]) -> [RecoveryPoint.GroupOffsets] {
         let byPartition = Dictionary(grouping: snapshots, by: \.start.partition)
         var entries: [RecoveryPoint.GroupOffsets] = []

@@ -107,8 +107,24 @@ final class RecoveryAttempt {
                 guard responses.count == byNode.count else { return }
                 guard responses.allSatisfy({ $0 != nil }) else { return attempt.fail("a partition does not report its share groups") }
                 attempt.point.offsets += DeliveryCapture.offsets(responses.flatMap { $0 ?? [] }, in: attempt.topics)
-                attempt.captureNext()
+                attempt.requireDeadLetters()
             }
+        }
+    }
+
+    /// A failed record counts as finished, so the point must also have its dead letter. The next attempt covers a topic that this one lacks.
+    private func requireDeadLetters() {
+        let groups = point.offsets.filter(\.isShareGroup).map(\.group)
+        let uncovered = DeliveryCapture.deadLetterTopics(of: groups, in: context.gateway.metadata).filter { topic in
+            topic.leavesTieringOpen || topic.uploadsRecords && !topics.contains { $0.id == topic.id }
+        }
+        guard let first = uncovered.first else { return captureNext() }
+        context.gateway.controllerClient.perform { image in
+            MetadataDecision(uncovered.flatMap { image.topic(id: $0.id)?.tieringCommands ?? [] }, ())
+        } done: { [weak self] (result: Result<Void, MetadataError>) in
+            var cause = "it has just begun to use tiered storage"
+            if case .failure(let error) = result { cause = "tiered storage cannot be enabled for it: \(error)" }
+            self?.fail("dead-letter topic \(first.name) is not archived: \(cause)")
         }
     }
 

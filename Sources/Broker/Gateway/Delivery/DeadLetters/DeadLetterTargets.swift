@@ -38,9 +38,12 @@ struct DeadLetterTargets {
         guard cluster.settings[ShareDeliveryConfigs.deadLetterAutoCreate], PendingRestore(in: cluster.metadata) == nil else {
             return fail("does not exist")
         }
-        let configs = [
+        var configs = [
             ConfigUpdate(name: enable.name, value: "true"), ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "delete"),
         ]
+        if cluster.metadata.topics[source]?.writesToArchive == true { 
+            configs.append(ConfigUpdate(name: TopicConfigs.remoteStorageEnable.name, value: "true"))
+        }
         topicCreator.createTopics([TopicCreation(name: name, id: topicCreator.newTopicID(), configs: configs)]) { result in
             switch result.map(\.first) {
             case .failure(let error): fail("cannot be created: \(error)")
