@@ -1,17 +1,18 @@
 """Schemas survive what records survive, and the id of a lost schema is not given to another."""
 
+import os
 import shutil
 from collections.abc import Callable
 
 import pytest
 from confluent_kafka import KafkaError, Producer
 
-from harness.archive import archiving_node
+from harness.archive import archiving_node, wait_until_archived
 from harness.batches import batch
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from harness.restore import CONFIG, TIERED, flush, restore, write
+from harness.restore import CONFIG, TIERED, flush, restore, values, write
 from harness.schemas import REGISTRY, TOPIC, call, framed, record, register
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
@@ -54,6 +55,37 @@ def test_a_restore_returns_the_schemas_and_skips_the_ids_of_those_that_were_not_
     assert until("a schema is registered", lambda: attempt(new, "new").get("id")) > lost
     assert new.martlet("consume", "t") == '{"kept":1}\n'
     until("the lost schema is not found", lambda: call(new, "GET", f"/schemas/ids/{lost}", status=None)["error_code"] == 40403)
+
+
+def test_a_restore_of_one_topic_brings_the_schemas_of_its_records_and_can_be_undone(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    old = archiving_node(new_node, store.endpoint, {**CONFIG, **REGISTRY, "limits.archive.object-bytes-max": "100000"})
+    with Wire(old.host, old.port) as wire:
+        assert wire.create_topic("t", configs=TIERED) == 0
+    flush(old)
+    schema = record("kept")
+    kept = register(old, "t-value", schema)
+    # Only this record is large enough to be uploaded without a flush.
+    write(old, "t", [framed(kept, os.urandom(200_000))])
+    wait_until_archived([old], "t")
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, {**CONFIG, **REGISTRY})
+
+    def expect_the_schema() -> None:
+        until("the schema is found", lambda: call(new, "GET", f"/schemas/ids/{kept}", status=None).get("schema") == schema)
+
+    restore(new, "t", "--as", "copy", "--read-only")
+    expect_the_schema()
+    assert f"`martlet topics delete {TOPIC}`" in restore(new, "t", status=1)
+    new.martlet("topics", "delete", "copy")
+    new.martlet("topics", "delete", TOPIC)
+
+    assert f"except {TOPIC}, and restore again with --owner-epoch 1" in restore(new, "t")
+    expect_the_schema()
+    later = until("a schema is registered", lambda: attempt(new, "later").get("id"))
+    new.martlet("topics", "delete", "t")
+    restore(new, "--owner-epoch", "1")
+    assert len(values(new, "t")) == 1 and sorted(ids(new)) == [kept, later]
 
 
 def test_an_unclean_election_skips_ids_and_every_node_follows_the_new_log(new_cluster: Callable[..., Cluster]) -> None:

@@ -7,8 +7,6 @@ import Environment
 /// It never replaces a cluster's registry, because other records may refer to its ids.
 enum RegistryRestore {
     case planned(PlannedTopic)
-    /// The cluster is the one whose registry the archive has.
-    case needless
     /// The text says why, and what to do.
     case impossible(String)
 
@@ -16,8 +14,8 @@ enum RegistryRestore {
     /// - Parameter owner: the id of the cluster that owns the archive.
     init(_ restore: TopicRestore, for request: RestoreRequest, owner: String?, _ context: RestoreContext) throws {
         let (target, source) = (context.target, restore.entry.topic)
-        func planned(_ state: PlannedTopic.State) -> Self {
-            .planned(PlannedTopic(restore: restore, name: source.name, state: state, isCopy: false))
+        func planned(_ state: PlannedTopic.State, isCopy: Bool = false) -> Self {
+            .planned(PlannedTopic(restore: restore, name: source.name, state: state, isCopy: isCopy))
         }
         guard let id = target.topics[source.name] else {
             if !target.servesSchemas {
@@ -30,8 +28,8 @@ enum RegistryRestore {
             }
             return
         }
-        if id == source.id, restore.ownerEpoch == nil {
-            self = .needless
+        if !source.isArchived || id == source.id && restore.ownerEpoch == nil {
+            self = planned(.present, isCopy: id == source.id)
             return
         }
         let origin = try context.cluster.origin(ofTopic: source.name)

@@ -63,7 +63,6 @@ struct RestorePlan {
             guard !implied.contains(restore.entry.topic.id) else {
                 switch try RegistryRestore(restore, for: request, owner: inventory.owner?.clusterID, context) {
                 case .planned(let topic): topics.append(topic)
-                case .needless: break
                 case .impossible(let reason): schemaLosses.append("the archive's schemas are not restored: \(reason)")
                 }
                 continue

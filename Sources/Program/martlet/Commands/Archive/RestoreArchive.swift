@@ -10,7 +10,8 @@ struct RestoreArchive: AsyncParsableCommand {
         discussion: """
             The cluster's nodes must be configured with the same archive. The cluster becomes the archive's owner. The command checks \
             everything first, and changes nothing if the present owner is running or if something would be lost. Records stay in the \
-            archive, at their original offsets. Consumers wait until their offsets are restored.
+            archive, at their original offsets. Consumers wait until their offsets are restored. The schema registry comes with \
+            any topic.
 
             Topics and offsets are restored to the latest recovery point, so that no transaction is incomplete and no group is past \
             records that are lost. Without topic names, cluster-wide settings, users, ACLs and quotas are restored too. Whatever \

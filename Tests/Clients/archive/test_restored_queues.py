@@ -1,0 +1,40 @@
+"""A restored share group continues with the records that were unfinished, and keeps its dead letters."""
+
+from collections.abc import Callable
+
+from harness.archive import archiving_node
+from harness.faulty_store import FaultyStore
+from harness.node import Node
+from harness.restore import CONFIG, flush, restore, values, write
+from harness.waiting import until
+from harness.workers import Worker
+
+
+def work(node: Node, library: str, is_done: Callable[[Worker], bool]) -> list[tuple[str, int]]:
+    """The value and the delivery count of each delivery."""
+    worker = Worker(library, node.address, "workers", "jobs")
+    try:
+        until("the worker has processed its records", lambda: is_done(worker))
+        worker.close()
+    finally:
+        worker.kill()
+    return [(delivery["value"], delivery["count"]) for delivery in worker.deliveries]
+
+
+def test_only_the_waiting_record_comes_again_and_dead_letters_survive(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    old = archiving_node(new_node, store.endpoint, CONFIG)
+    old.martlet("topics", "create", "jobs", "--partitions", "1", "--config", "remote.storage.enable=true")
+    settings = ("--config=share.auto.offset.reset=earliest", "--config=share.retry.backoff.ms=600000")
+    old.martlet("groups", "configure", "workers", "--dead-letter-topic", "dlq.jobs", *settings)
+    write(old, "jobs", [b"retry", b"bad", *(b"job %d" % number for number in range(20))])
+    work(old, "librdkafka", lambda worker: len(worker.values) >= 22)
+    until("the dead letter is written", lambda: values(old, "dlq.jobs") == [b"bad"])
+    flush(old)
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, CONFIG)
+    restore(new)
+    assert values(new, "dlq.jobs") == [b"bad"]
+    new.martlet("groups", "configure", "workers", "--config=share.retry.backoff.ms=0")
+    write(new, "jobs", [b"new"])
+    assert sorted(work(new, "java", lambda worker: {"retry", "new"} <= set(worker.values))) == [("new", 1), ("retry", 2)]
