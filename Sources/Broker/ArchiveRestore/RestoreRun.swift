@@ -159,7 +159,8 @@ struct RestoreRun {
         let groups = "\(offsets.restoredGroups) group\(offsets.restoredGroups == 1 ? "" : "s")"
         context.report("committed offsets of \(groups) \(request.isDryRun ? "would be restored" : "restored")")
         for group in offsets.redelivering.sorted() {
-            context.report("share group \(group.plain()) gets only its start offsets back, so finished records after them are delivered again")
+            context.report(
+                "share group \(group.plain()) gets only its start offsets back, so finished records after them are delivered again")
         }
         failures += offsets.failures
         failures += held.subtracting(plan.topics.filter(\.usesArchive).map(\.name)).sorted().map {

@@ -171,7 +171,8 @@ struct RestorePlan {
             "Put the objects back, or run `martlet archive flush` if the owner is still running. Otherwise groups may get older offsets "
                 + "or none, and transactions may be incomplete."
         case .replicas: "Start more nodes, or choose a number with --replication-factor."
-        case .schemas: "Remove the cause, or restore into a new cluster. Otherwise consumers may fail to decode records, or decode them wrongly."
+        case .schemas:
+            "Remove the cause, or restore into a new cluster. Otherwise consumers may fail to decode records, or decode them wrongly."
         }
     }
 }

@@ -28,7 +28,8 @@ struct PlanExecutor {
     }
 
     /// - Parameter kind: nil for the topics of all kinds.
-    func createTopics(of kind: ReplicatedState? = nil, heldBy pending: PendingRestore?, validateOnly: Bool, report: (String) -> Void) throws {
+    func createTopics(of kind: ReplicatedState? = nil, heldBy pending: PendingRestore?, validateOnly: Bool, report: (String) -> Void) throws
+    {
         let topics = plan.newTopics.filter { kind == nil || $0.kind == kind }
         guard let first = topics.first else { return }
         let defaults = try context.cluster.topicDefaults(probing: first.name, replicationFactor: request.replicationFactor)

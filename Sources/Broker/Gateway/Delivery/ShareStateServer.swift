@@ -75,7 +75,9 @@ package struct ShareStateServer {
     }
 
     /// Only while a restore holds the topic back, so that no member has any of its records.
-    private func restore(_ bytes: ByteBuffer, for request: ShareStateRequest, in shares: PartitionShares, _ done: @escaping (Outcome) -> Void) {
+    private func restore(
+        _ bytes: ByteBuffer, for request: ShareStateRequest, in shares: PartitionShares, _ done: @escaping (Outcome) -> Void
+    ) {
         let (group, metadata) = (Name(request.group), host.cluster.metadata)
         guard PendingRestore(in: metadata)?.holds(metadata.topics[shares.topic]) == true, let state = shares.table[group], state.hasStarted,
             let action = SavedDeliveries.action(restoring: bytes, in: shares.offsets)

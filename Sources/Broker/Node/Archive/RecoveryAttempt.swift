@@ -128,7 +128,8 @@ final class RecoveryAttempt {
         }
     }
 
-    private func requestDeliveries(in groups: [RaftGroupID], from node: NodeID, then: @escaping (RecoveryAttempt, [ShareSnapshot]?) -> Void) {
+    private func requestDeliveries(in groups: [RaftGroupID], from node: NodeID, then: @escaping (RecoveryAttempt, [ShareSnapshot]?) -> Void)
+    {
         guard context.replication.featureLevel < FeatureLevel.archivedDeliveries else {
             return send(ShareStatesCall(partitions: groups), to: node) { attempt, response in then(attempt, response ?? nil) }
         }

@@ -59,7 +59,8 @@ final class RegistryUpkeep {
                 }
                 let topics = try ClusterManifest.read(ownerEpoch: owner.epoch, in: store)?.topics ?? []
                 let isWaiting = topics.contains { $0.name == RegistryTopic.name && $0.isArchived && $0.clusterID != own }
-                return isWaiting ? "the archive has schemas that are not restored: run `martlet archive restore \(RegistryTopic.name)`" : nil
+                return isWaiting
+                    ? "the archive has schemas that are not restored: run `martlet archive restore \(RegistryTopic.name)`" : nil
             } catch {
                 return "the archive, which may have earlier schemas, cannot be read: \(error)"
             }

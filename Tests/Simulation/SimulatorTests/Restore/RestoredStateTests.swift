@@ -104,7 +104,8 @@ import TieredStorage
         try #require(try SimulatedCommand(on: old).flush(within: .seconds(10)).isEmpty)
         let new = try cluster(seed: 3, sharing: old)
         let configs = ["cleanup.policy": "compact", "delete.retention.ms": "86400000", "remote.storage.enable": "false"]
-        try SimulatedCommand(on: new).createTopic(RegistryTopic.name, partitions: 1, replicationFactor: 1, configs: configs, validateOnly: false)
+        try SimulatedCommand(on: new).createTopic(
+            RegistryTopic.name, partitions: 1, replicationFactor: 1, configs: configs, validateOnly: false)
         let topic = old.world.topics[0].name
         let refusal = #expect(throws: ArchiveProblem.self) { try restore(into: new) { $0.topics = [topic] } }
         #expect(refusal?.description.contains("the cluster has another schema registry") == true)

@@ -41,7 +41,7 @@ struct DeadLetterTargets {
         var configs = [
             ConfigUpdate(name: enable.name, value: "true"), ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "delete"),
         ]
-        if cluster.metadata.topics[source]?.writesToArchive == true { 
+        if cluster.metadata.topics[source]?.writesToArchive == true {
             configs.append(ConfigUpdate(name: TopicConfigs.remoteStorageEnable.name, value: "true"))
         }
         topicCreator.createTopics([TopicCreation(name: name, id: topicCreator.newTopicID(), configs: configs)]) { result in

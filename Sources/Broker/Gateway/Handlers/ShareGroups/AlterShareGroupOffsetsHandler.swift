@@ -96,7 +96,9 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             }
         }
         guard !calls.isEmpty else { return request.respond(response) }
-        guard cluster.metadata.featureLevel >= FeatureLevel.archivedDeliveries else { return request.respond(Self.failure(.unsupportedVersion)) }
+        guard cluster.metadata.featureLevel >= FeatureLevel.archivedDeliveries else {
+            return request.respond(Self.failure(.unsupportedVersion))
+        }
         shareStates.perform(calls) { results in
             for case .failure(let code) in results {
                 return request.respond(Self.failure(code, "The start offsets are set, but the delivery state is not restored."))
