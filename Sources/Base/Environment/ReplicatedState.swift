@@ -1,6 +1,6 @@
 /// A kind of state that the nodes replicate, and what becomes of it outside its Raft group.
 ///
-/// Each command of a partition and each coordinator must name its kind. A new kind does not compile until it has a ``contract``, a step
+/// Each section of a partition and each coordinator must name its kind. A new kind does not compile until it has a ``contract``, a step
 /// in a recovery point (`RecoveryAttempt`) and in a restore (`RestoreRun`), and a check of that restore (`RestoredStateTests`).
 package enum ReplicatedState: CaseIterable, Sendable {
     /// Topics, settings, users, ACLs and quotas.

@@ -2,12 +2,16 @@
 
 from collections.abc import Callable
 
+import pytest
+
 from harness.archive import archiving_node
 from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.restore import CONFIG, flush, restore, values, write
 from harness.waiting import until
 from harness.workers import Worker
+
+pytestmark = pytest.mark.sleeps
 
 
 def work(node: Node, library: str, is_done: Callable[[Worker], bool]) -> list[tuple[str, int]]:

@@ -112,7 +112,7 @@ final class RecoveryAttempt {
         }
     }
 
-    /// A failed record counts as finished, so the point must also have its dead letter. The next attempt covers a topic that this one lacks.
+    /// A failed record counts as finished, so the point must have its dead letter. The next attempt covers a topic that this one lacks.
     private func requireDeadLetters() {
         let groups = point.offsets.filter(\.isShareGroup).map(\.group)
         let uncovered = DeliveryCapture.deadLetterTopics(of: groups, in: context.gateway.metadata).filter { topic in

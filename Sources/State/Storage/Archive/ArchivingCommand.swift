@@ -8,8 +8,6 @@ import Replication
 
 /// The log entries that change a partition's ``PartitionArchive``.
 enum ArchivingCommand: PartitionCommand {
-    static let state = ReplicatedState.records
-
     struct WriteKey { fileprivate init() {} }
 
     /// An object is uploaded. Since `FeatureLevel.archive`.

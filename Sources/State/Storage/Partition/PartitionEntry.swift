@@ -1,4 +1,3 @@
-import Environment
 import NIOCore
 
 /// The content of an entry in a partition's Raft log: a record batch, or a command of one of the partition's parts.
@@ -75,8 +74,9 @@ enum PartitionEntry: Equatable, Sendable {
 /// A new kind needs a feature level. The leader proposes it only when the cluster has that level. If it adds to the image, its replay calls
 /// ``PartitionImage/requireFeatureLevel(_:)``.
 protocol PartitionCommand: Equatable, Sendable {
-    /// The kind of state that the command changes. Its contract must cover that change.
-    static var state: ReplicatedState { get }
+    /// The part of the image that the command changes.
+    associatedtype Section: PartitionSection
+
     /// nil if the frame belongs to another part, or is invalid.
     init?(_ frame: CommandFrame)
     var frame: CommandFrame { get }

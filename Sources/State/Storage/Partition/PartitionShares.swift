@@ -54,8 +54,6 @@ package struct PartitionShares {
 
 /// The log entry that carries a `DeliveryCommand`. Since `FeatureLevel.shareGroups`.
 struct ShareCommand: PartitionCommand {
-    static let state = ReplicatedState.deliveries
-
     struct WriteKey { fileprivate init() {} }
 
     private let command: DeliveryCommand

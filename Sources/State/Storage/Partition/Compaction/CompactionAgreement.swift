@@ -65,8 +65,6 @@ package struct CompactionAgreement {
 
 /// The log entry that advances ``CompactionProgress``.
 enum CompactionCommand: PartitionCommand {
-    static let state = ReplicatedState.records
-
     struct WriteKey { fileprivate init() {} }
 
     /// Since `FeatureLevel.compaction`.

@@ -6,8 +6,6 @@ import RecordLog
 
 /// The log entry that replaces a partition's ``MirrorProgress``. Since `FeatureLevel.mirrors`.
 struct MirrorCommand: PartitionCommand {
-    static let state = ReplicatedState.mirroring
-
     struct WriteKey { fileprivate init() {} }
 
     private let progress: MirrorProgress

@@ -4,8 +4,6 @@ import NIOCore
 
 /// The log entries that remove producers from the ``ProducerTable``. A producer with an open transaction is never removed.
 enum ProducerCommand: PartitionCommand {
-    static let state = ReplicatedState.producers
-
     /// Removes the producers whose newest record has an older timestamp.
     case expireProducers(before: Int64)
     /// Removes the producers whose last batch or marker is below the offset. Since `FeatureLevel.evictionByOffset`.

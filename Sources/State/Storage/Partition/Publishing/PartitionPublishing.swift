@@ -26,8 +26,6 @@ package struct PartitionPublishing {
 
 /// The log entry that advances ``PublishingProgress``.
 enum PublishingCommand: PartitionCommand {
-    static let state = ReplicatedState.publishing
-
     struct WriteKey { fileprivate init() {} }
 
     /// The other system has stored the records below the offset. Since `FeatureLevel.archive`.

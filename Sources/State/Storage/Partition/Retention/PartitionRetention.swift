@@ -4,8 +4,6 @@ import Replication
 
 /// The log entries that delete records, and those that prepare their deletion.
 enum RetentionCommand: PartitionCommand {
-    static let state = ReplicatedState.records
-
     /// Retention or DeleteRecords deletes the records below the offset.
     case advanceLogStart(Int64)
     /// All earlier records had been written at this time, in milliseconds since the epoch. Retention uses it for records without

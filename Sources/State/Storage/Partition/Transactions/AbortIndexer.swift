@@ -5,8 +5,6 @@ import Replication
 
 /// The log entry that moves aborted transactions out of the image.
 enum AbortIndexCommand: PartitionCommand {
-    static let state = ReplicatedState.records
-
     /// The next batch starts a new segment, and the transactions that were aborted before the previous such entry leave the image.
     /// Since `FeatureLevel.abortIndex`.
     case indexAborted

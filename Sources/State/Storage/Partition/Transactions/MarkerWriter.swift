@@ -48,7 +48,6 @@ struct MarkerCommand {
 }
 
 extension MarkerCommand: PartitionCommand {
-    static let state = ReplicatedState.records
     private static let kind: UInt8 = 4
 
     init?(_ frame: CommandFrame) {

@@ -1,4 +1,3 @@
-import Environment
 import NIOCore
 
 /// The log entry with a transaction's first batch in a partition. Since `FeatureLevel.namedMarkers`.
@@ -11,7 +10,6 @@ struct OpeningBatchCommand {
 }
 
 extension OpeningBatchCommand: PartitionCommand {
-    static let state = ReplicatedState.records
     private static let kind: UInt8 = 15
 
     init?(_ frame: CommandFrame) {
