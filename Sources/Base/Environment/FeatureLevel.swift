@@ -86,4 +86,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let mirrors = FeatureLevel(14)
     /// A partition logs its unclean election, which starts the share groups that have no start offset.
     public static let recoveryNotices = FeatureLevel(15)
+    /// Recovery points have the delivery state of share groups, and a restore returns it.
+    public static let archivedDeliveries = FeatureLevel(15)
 }

@@ -35,6 +35,8 @@ final class RecoveryAttempt {
     private var marks: [RaftGroupID: RecoveryMark] = [:]
     private var point = RecoveryPoint()
     private var isHolding = false
+    /// The last is read first.
+    private var uncaptured = ReplicatedState.archived
 
     private static let responseMax: Duration = .seconds(5)
     private static let holdPause: Duration = .milliseconds(2)
@@ -75,53 +77,66 @@ final class RecoveryAttempt {
         require(.holdCommits, of: transactionShards, else: "cannot hold commits, or has a commit that does not finish") { attempt, held in
             let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.configuration.mutant == .recoveryPointWithoutHold
             guard isSettled else { return attempt.after(Self.holdPause) { $0.holdCommits() } }
-            attempt.captureOffsets()
+            attempt.point.takenAt = attempt.context.environment.clock.wallTime.milliseconds
+            attempt.captureNext()
         }
     }
 
-    private func captureOffsets() {
-        point.takenAt = context.environment.clock.wallTime.milliseconds
-        require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, shards in
-            if shards.contains(where: { $0.stableOffset > 0 }) { attempt.captureShareStarts() } else { attempt.captureEnds() }
+    private func captureNext() {
+        guard let state = uncaptured.popLast() else { return releaseCommits() }
+        switch state {
+        case .groups: require(.captureOffsets, of: groupShards, else: "does not report its offsets") { attempt, _ in attempt.captureNext() }
+        case .deliveries: captureDeliveries()
+        case .records: require(.captureEnds, of: partitions, else: "does not report its end") { attempt, _ in attempt.captureNext() }
+        // A restore returns all that the archive has of these, not their state at the point.
+        case .schemas, .settings: captureNext()
+        case .producers, .publishing, .mirroring: violated("a recovery point reads only the state that is archived")
         }
     }
 
-    /// The start offsets of share groups are in the partitions. Like other offsets, all are read before the first end.
-    private func captureShareStarts() {
+    /// The delivery state of share groups is in the partitions.
+    private func captureDeliveries() {
+        guard reported(groupShards).contains(where: { $0.stableOffset > 0 }) else { return captureNext() }
         var byNode: [NodeID: [RaftGroupID]] = [:]
         for mark in partitions { if let node = leaders[mark.group] { byNode[node, default: []].append(mark.group) } }
-        guard !byNode.isEmpty else { return captureEnds() }
-        var responses: [[ShareStart]?] = []
+        guard !byNode.isEmpty else { return captureNext() }
+        var responses: [[ShareSnapshot]?] = []
         for (node, groups) in byNode.sorted(by: { $0.key < $1.key }) {
-            send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
-                responses.append(response ?? nil)
+            requestDeliveries(in: groups, from: node) { attempt, response in
+                responses.append(response)
                 guard responses.count == byNode.count else { return }
                 guard responses.allSatisfy({ $0 != nil }) else { return attempt.fail("a partition does not report its share groups") }
-                attempt.add(responses.flatMap { $0 ?? [] })
-                attempt.captureEnds()
+                attempt.point.offsets += DeliveryCapture.offsets(responses.flatMap { $0 ?? [] }, in: attempt.topics)
+                attempt.requireDeadLetters()
             }
         }
     }
 
-    private func add(_ starts: [ShareStart]) {
-        let byPartition = Dictionary(grouping: starts, by: \.partition)
-        for topic in topics {
-            var byGroup: [Name: [RecoveryPoint.Offset]] = [:]
-            for (index, partition) in topic.partitions.enumerated() {
-                for start in byPartition[partition.group] ?? [] {
-                    byGroup[Name(start.group), default: []].append(.init(partition: Int32(index), offset: start.offset, metadata: ""))
-                }
-            }
-            for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
-                var entry = RecoveryPoint.GroupOffsets(group: group.text, topic: topic.name, offsets: offsets)
-                entry.isShareGroup = true
-                point.offsets.append(entry)
-            }
+    /// A failed record counts as finished, so the point must have its dead letter. The next attempt covers a topic that this one lacks.
+    private func requireDeadLetters() {
+        let groups = point.offsets.filter(\.isShareGroup).map(\.group)
+        let uncovered = DeliveryCapture.deadLetterTopics(of: groups, in: context.gateway.metadata).filter { topic in
+            topic.leavesTieringOpen || topic.uploadsRecords && !topics.contains { $0.id == topic.id }
+        }
+        guard let first = uncovered.first else { return captureNext() }
+        context.gateway.controllerClient.perform { image in
+            MetadataDecision(uncovered.flatMap { image.topic(id: $0.id)?.tieringCommands ?? [] }, ())
+        } done: { [weak self] (result: Result<Void, MetadataError>) in
+            var cause = "it has just begun to use tiered storage"
+            if case .failure(let error) = result { cause = "tiered storage cannot be enabled for it: \(error)" }
+            self?.fail("dead-letter topic \(first.name) is not archived: \(cause)")
         }
     }
 
-    private func captureEnds() {
-        require(.captureEnds, of: partitions, else: "does not report its end") { attempt, _ in attempt.releaseCommits() }
+    private func requestDeliveries(in groups: [RaftGroupID], from node: NodeID, then: @escaping (RecoveryAttempt, [ShareSnapshot]?) -> Void)
+    {
+        guard context.replication.featureLevel < FeatureLevel.archivedDeliveries else {
+            return send(ShareStatesCall(partitions: groups), to: node) { attempt, response in then(attempt, response ?? nil) }
+        }
+        send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
+            let starts: [ShareStart]? = response ?? nil
+            then(attempt, starts?.map { ShareSnapshot(start: $0, deliveries: ByteBuffer()) })
+        }
     }
 
     private func releaseCommits() {

@@ -77,6 +77,9 @@ enum PartitionEntry: Equatable, Sendable {
 /// A new kind needs a feature level. The leader proposes it only when the cluster has that level. If it adds to the image, its replay calls
 /// ``PartitionImage/requireFeatureLevel(_:)``.
 protocol PartitionCommand: Equatable, Sendable {
+    /// The part of the image that the command changes.
+    associatedtype Section: PartitionSection
+
     /// nil if the frame belongs to another part, or is invalid.
     init?(_ frame: CommandFrame)
     var frame: CommandFrame { get }
