@@ -84,4 +84,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
+    public static let deadLetterOwners = FeatureLevel(15)
 }

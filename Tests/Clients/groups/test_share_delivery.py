@@ -59,6 +59,33 @@ def test_workers_get_committed_records_in_key_order_through_a_single_address(new
             assert list(dict.fromkeys(value for value in worker.values if value.endswith(str(key)))) == [f"retry-{key}", f"last-{key}"]
 
 
+def test_dead_letters_need_the_acls_of_the_user_who_configured_them(new_node: Callable[..., Node]) -> None:
+    node = new_node(CONFIG | {"limits.shares.dead-letter-stall-max-ms": 1})
+    add_users(node)
+    name, alice = new_queue(node), {"bootstrap": f"127.0.0.1:{node.login_port}", "MARTLET_USER": "alice", "MARTLET_PASSWORD": "secret"}
+    acls(node, "add", "alice", "--allow", "all", "--group", name, "--topic", "dlq.own")
+    node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.own", **alice)
+    assert "needs Alter on the cluster" in node.martlet("groups", "configure", name, "--config=errors.deadletterqueue.owner=User:root", status=1, **alice)
+
+    def reject(value: str, lacking: str) -> None:
+        node.martlet("produce", name, stdin=f"{value}\n")
+        assert value in node.martlet("consume", name, "--share-group", name, "--max", "1", "--follow", "--acknowledge", "reject")
+        until("the stall is reported", lambda: f"who configured them, lacks {lacking}" in node.martlet("cluster", "status", status=None), pause=0.2)
+        assert value not in node.martlet("consume", "dlq.own")
+
+    def await_letter(value: str) -> None:
+        until("the dead letter is written", lambda: value in node.martlet("consume", "dlq.own"), pause=0.2)
+
+    # The group subscribes to the topic only now.
+    reject("salary-1", f"Read on topic {name}")
+    acls(node, "add", "alice", "--allow", "read", "--topic", name)
+    await_letter("salary-1")
+    acls(node, "add", "alice", "--deny", "write", "--topic", "dlq.own")
+    reject("salary-2", "Write on topic dlq.own")
+    node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.own")
+    await_letter("salary-2")
+
+
 def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: Callable[..., Node]) -> None:
     node = new_node(CONFIG | {"quota.window.num": 2})
     add_users(node)

@@ -72,6 +72,11 @@ def test_a_team_publishes_only_to_its_own_seaweedmq_topics(node):
             assert alter(alice, key, "team.own", f"team-a/other-{key}") == 0
             assert alter(alice, key, "team.granted", "shared/granted") == 0, "a topic keeps the target that an administrator gave it"
         assert alter(alice, 44, "team.granted", "") == 0
+        node.martlet("acls", "add", "alice", "--deny", "read", "--topic", "team.secret")
+        assert alice.create_topic("team.secret", configs={"seaweedmq.topic": "team-a/secret"}) == TOPIC_AUTHORIZATION_FAILED
+        assert alice.create_topic("team.secret") == 0
+        for key in (33, 44):
+            assert alter(alice, key, "team.secret", "team-a/secret") == TOPIC_AUTHORIZATION_FAILED, "publishing needs Read"
     assert "team.foreign" not in node.martlet("topics", "list")
 
 

@@ -53,12 +53,12 @@ struct ConfigAlterer {
             switch resource.alteration {
             case .success(let alteration):
                 let configs = alteration.operations.lazy.filter { $0.verb != .delete }.map { (name: $0.name, value: $0.value) }
-                if case .topic(let topic) = alteration.resource, let denial = targets.denial(of: configs, altering: topic) {
+                if case .topic(let topic) = alteration.resource, let denial = targets.denial(of: configs, for: topic, isNew: false) {
                     outcomes[place] = (.topicAuthorizationFailed, denial)
                 } else if case .group(let group) = alteration.resource, let refusal = deadLetters.refusal(of: alteration, of: group) {
                     outcomes[place] = refusal
                 } else {
-                    wanted.append((place, alteration))
+                    wanted.append((place, deadLetters.attributed(alteration)))
                 }
             case .failure(let error): outcomes[place] = (ErrorCode(error.kind), error.message)
             }

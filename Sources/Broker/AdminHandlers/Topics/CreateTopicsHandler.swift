@@ -29,7 +29,8 @@ struct CreateTopicsHandler: RequestHandler {
         var denied = withheld.map { failure($0.name, .topicAuthorizationFailed, nil) }
         let targets = PublishingTargets(access: access)
         message.topics.removeAll { topic in
-            guard let denial = targets.denial(of: topic.configs.lazy.map { (name: $0.name, value: $0.value) }) else { return false }
+            let configs = topic.configs.lazy.map { (name: $0.name, value: $0.value) }
+            guard let denial = targets.denial(of: configs, for: topic.name, isNew: true) else { return false }
             denied.append(failure(topic.name, .topicAuthorizationFailed, denial))
             return true
         }

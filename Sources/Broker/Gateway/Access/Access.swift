@@ -122,19 +122,35 @@ package final class AccessControl {
 
     package func access(of request: Request) -> Access { Access(request, rights(of: request.connection), control: self) }
 
+    /// Like ``Access/allows(_:on:_:)``, for work that a node does later on behalf of a client.
+    func allows(_ owner: DeadLetterOwner, _ operation: AccessOperation, onTopic topic: String) -> Bool {
+        guard authorizer != nil else { return true }
+        let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
+        func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
+            if rights.allow(operation, on: type, name) { return true }
+            let refusal = Refusal(principal: Name(owner.principal), address: owner.address, operation: operation, type: type, name: Name(name))
+            return !refusals.note(refusal, in: localNode.environment)
+        }
+        guard allows(operation, on: .topic, topic) else { return false }
+        return operation == .describe || topic != RegistryTopic.name || allows(.alter, on: .cluster, ResourceType.clusterName)
+    }
+
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
         if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion || localNode.mutant == .rightsKept {
             return known.rights
         }
+        let rights = rights(of: Name("\(connection.principal)"), at: connection.address, in: metadata)
+        connection.authentication.cachedRights = (metadata.aclsVersion, rights)
+        return rights
+    }
+
+    private func rights(of principal: Name, at address: String, in metadata: MetadataImage) -> Rights {
         if authorizerVersion != metadata.aclsVersion {
             (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.aclsVersion)
         }
         // The authorizer is mutated in place, because it caches its results.
-        let rights = authorizer?.rights(
-            of: Name("\(connection.principal)"), at: connection.address, by: metadata.acls, version: metadata.aclsVersion)
-        connection.authentication.cachedRights = rights.map { (metadata.aclsVersion, $0) }
-        return rights ?? .all
+        return authorizer?.rights(of: principal, at: address, by: metadata.acls, version: metadata.aclsVersion) ?? .all
     }
 }

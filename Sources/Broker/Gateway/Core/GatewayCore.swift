@@ -102,7 +102,8 @@ package final class GatewayCore {
 
         let deadLetterTargets = DeadLetterTargets(
             runtime: runtime, localNode: shared.localNode, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
-            topicCreator: topicCreator, controllerClient: controllerClient, producerIDs: producerIDs, problems: shared.problems)
+            topicCreator: topicCreator, controllerClient: controllerClient, producerIDs: producerIDs, problems: shared.problems,
+            accessControl: accessControl)
         shareLeaders = ShareLeaders(
             runtime: runtime, localNode: shared.localNode, cluster: cluster, engine: engine, budget: shared.shareSessions.budget,
             rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)

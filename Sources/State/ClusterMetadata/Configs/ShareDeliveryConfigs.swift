@@ -51,6 +51,9 @@ package enum ShareDeliveryConfigs {
     package static let deadLetterCopyEnable = key(
         "errors.deadletterqueue.copy.record.enable", .boolean, "false", .any,
         "Whether a dead letter has the record's key, value and headers.")
+    package static let deadLetterOwner = key(
+        "errors.deadletterqueue.owner", .string, "", .any,
+        "The user whose ACLs apply to the dead letters. The server sets it to the user who configures them.")
 
     // MARK: - Broker settings
 
@@ -68,7 +71,7 @@ package enum ShareDeliveryConfigs {
 
     static let ofGroup: [ConfigDefinition] = [
         autoOffsetReset.definition, isolationLevel.definition, renewEnable.definition, retryBackoff.definition, retryBackoffMax.definition,
-        ordering.definition, deadLetterTopic.definition, deadLetterCopyEnable.definition,
+        ordering.definition, deadLetterTopic.definition, deadLetterCopyEnable.definition, deadLetterOwner.definition,
     ]
 
     static let ofBroker: [ConfigDefinition] =

@@ -16,6 +16,8 @@ package struct ConfigAlteration: Sendable {
     package var operations: [ConfigOperation]
     /// True for AlterConfigs, which resets the settings that it omits. False for IncrementalAlterConfigs, which keeps them (KIP-339).
     package var replacesAll: Bool
+    /// The client that changes a group's settings; nil if authorization is disabled.
+    package var client: DeadLetterOwner?
 
     package init(resource: ConfigTarget, operations: [ConfigOperation], replacesAll: Bool) {
         self.resource = resource

@@ -1,3 +1,4 @@
+import Authorization
 import ClusterMetadata
 import Environment
 import KafkaProtocol
@@ -19,6 +20,7 @@ struct DeadLetterTargets {
     let controllerClient: ControllerClient
     let producerIDs: ProducerIDBlock
     let problems: NodeProblems
+    let accessControl: AccessControl
 
     private static let responseMax: Duration = .seconds(5)
 
@@ -48,6 +50,16 @@ struct DeadLetterTargets {
             case .success: fail("is being created")
             }
         }
+    }
+
+    /// The permission that the owner of a group's dead letters lacks; nil if it has all. Letters without copies only name the source.
+    func denial(from source: String, to target: String, under settings: ShareDeliverySettings) -> String? {
+        guard let owner = settings.deadLetterOwner else { return nil }
+        let needed: [(AccessOperation, String)] = [(settings.copiesDeadLetters ? .read : .describe, source), (.write, target)]
+        for (operation, topic) in needed where !accessControl.allows(owner, operation, onTopic: topic) {
+            return "\(owner), who configured them, lacks \(operation) on topic \(topic)"
+        }
+        return nil
     }
 
     /// - Parameter done: gets nil when the batch is committed.

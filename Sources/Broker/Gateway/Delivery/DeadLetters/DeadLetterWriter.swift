@@ -26,6 +26,10 @@ final class DeadLetterWriter {
     private var producer: (id: Int64, epoch: Int16)?
 
     private static let lettersMax = 1000
+    private static let topicRemedy =
+        "create or fix the dead-letter topic, which needs \(TopicConfigs.deadLetterGroupEnable.name)=true, or change the group's "
+        + ShareDeliveryConfigs.deadLetterTopic.name
+    private static let permissionRemedy = "add the ACL, or run `martlet groups configure --dead-letter-topic` as a user who has it"
 
     init(_ leader: SharePartitionLeader, targets: DeadLetterTargets) { (self.leader, self.targets) = (leader, targets) }
 
@@ -38,7 +42,11 @@ final class DeadLetterWriter {
         let (state, name) = (leader.state, leader.settings.deadLetterTopic)
         let offsets = state.archivingOffsets(max: Self.lettersMax)
         guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
-        if let write = state.deadLetterWrite, let topic = targets.cluster.metadata.topic(id: write.topicID) {
+        let begunTopic = state.deadLetterWrite.flatMap { targets.cluster.metadata.topic(id: $0.topicID) }
+        if let denial = targets.denial(from: leader.partition.topic, to: begunTopic?.name ?? name, under: leader.settings) {
+            return fail(denial, remedy: Self.permissionRemedy)
+        }
+        if let write = state.deadLetterWrite, let topic = begunTopic {
             return compose(write.offsets, for: topic, bytesMax: .max) { $0.send($1, as: write, to: topic) }
         }
         // The target of a begun write may be missing only because this node's metadata is old.
@@ -138,16 +146,13 @@ final class DeadLetterWriter {
         pause.reset()
     }
 
-    private func fail(_ reason: String) {
+    private func fail(_ reason: String, remedy: String = DeadLetterWriter.topicRemedy) {
         let now = targets.runtime.now
         let since = trouble?.since ?? now
         (phase, trouble) = (.paused(until: now + pause.failed()), (reason, since))
         leader.schedule()
         guard now - since >= targets.localNode.limits.shares.deadLetterStallMax else { return }
-        let remedy =
-            "create or fix the dead-letter topic, which needs \(TopicConfigs.deadLetterGroupEnable.name)=true, or change the group's "
-            + "\(ShareDeliveryConfigs.deadLetterTopic.name); writing resumes by itself"
-        targets.problems.set(
-            problemKey, NodeProblem(.deadLettersStalled, "the dead letters of \(leader.name) cannot be written: \(reason)", remedy: remedy))
+        let text = "the dead letters of \(leader.name) cannot be written: \(reason)"
+        targets.problems.set(problemKey, NodeProblem(.deadLettersStalled, text, remedy: "\(remedy); writing resumes by itself"))
     }
 }
