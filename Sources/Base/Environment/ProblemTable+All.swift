@@ -47,6 +47,7 @@ extension NodeProblem.Kind {
         restoreIncomplete,
         publishingStalled,
         deadLettersStalled,
+        unfinishedRecordsDeleted,
         mirrorSourceDown,
         mirrorStalled,
         mirrorGroupStuck,

@@ -18,6 +18,16 @@ struct RetryQueue {
         }
     }
 
+    /// Forgets the records that the log no longer has.
+    mutating func remove(below floor: Int64) {
+        guard heap.contains(where: { $0.offsets.lowerBound < floor }) else { return }
+        let entries = heap
+        self = RetryQueue()
+        for (due, offsets) in entries where offsets.upperBound > floor {
+            add(offsets.clamped(to: floor..<Int64.max), due: Instant(nanoseconds: due))
+        }
+    }
+
     mutating func popDue(at now: Instant) -> Range<Int64>? {
         guard let first = heap.first, first.due <= now.nanoseconds else { return nil }
         offsetCount -= first.offsets.length

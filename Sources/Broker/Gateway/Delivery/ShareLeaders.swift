@@ -95,6 +95,11 @@ package final class ShareLeaders: CorePart {
 
     // MARK: - Reports
 
+    /// Has the partition's groups report the unfinished records that its log has lost. Call it regularly.
+    package func noticeDeletedRecords(in partition: RaftGroupID) {
+        for leader in (byPartition[partition] ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.noticeDeletedRecords() }
+    }
+
     /// nil unless this core leads all the partitions.
     package func startOffsets(in partitions: [RaftGroupID]) -> [ShareStart]? {
         var starts: [ShareStart] = []
@@ -122,5 +127,7 @@ package struct SharePartitionReport: Sendable {
     package var oldestAge: Duration?
     /// Since this node became the leader.
     package var tally: DeliveryTally
+    /// The unfinished records that retention or DeleteRecords has removed in that time.
+    package var deleted: Int64
     package var bytes: Int
 }

@@ -31,6 +31,7 @@ final class SharePartitionLeader {
 
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
+    private lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
     private var windows = WindowCache()
     private var waiters = Deque<Waiter>()
     /// The waiters that have not been told yet that there is nothing for them.
@@ -82,6 +83,7 @@ final class SharePartitionLeader {
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         host.budget.add(-chargedBytes)
         deadLetters.noteSuccess()
+        deletions.endProblem()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
@@ -148,6 +150,7 @@ final class SharePartitionLeader {
         do throws(StorageError) {
             try partition.propose(DeliveryCommand(group: group, epoch: epoch, action: action)) { [weak self] isCommitted in
                 guard isCommitted, let self, !isStopped else { return done(false) }
+                deletions.committed(action)
                 dispatcher.committed(action, state, at: time)
                 schedule()
                 done(true)
@@ -218,6 +221,7 @@ final class SharePartitionLeader {
             let trim = state.neededTrim(
                 logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
         else { return }
+        deletions.proposed(trim)
         isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
     }
 
@@ -359,10 +363,12 @@ final class SharePartitionLeader {
 
     // MARK: - Reports
 
+    /// An idle group has no other event when its log's start moves.
+    func noticeDeletedRecords() { if state.hasStarted, max(state.startOffset, state.floor) < partition.offsets.lowerBound { schedule() } }
+
     /// The result lacks the oldest timestamp, which `oldest` looks up.
     func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {
-        // An idle group learns here that retention has deleted its records.
-        if state.rangeCount > 0, state.startOffset < partition.offsets.lowerBound { schedule() }
+        noticeDeletedRecords()
         var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
         (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
         return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
@@ -373,7 +379,8 @@ final class SharePartitionLeader {
         let now = host.runtime.environment.clock.wallTime.milliseconds
         return SharePartitionReport(
             group: group.text, topic: partition.topic, partition: partition.index, figures: figures,
-            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: dispatcher.tally, bytes: chargedBytes)
+            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: dispatcher.tally, deleted: deletions.total,
+            bytes: chargedBytes)
     }
 }
 

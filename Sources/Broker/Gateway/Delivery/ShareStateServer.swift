@@ -59,7 +59,10 @@ package struct ShareStateServer {
             // A mirror is about to learn whether its source has that offset.
             case .reset(_, let offset) where shares.latestOffset == nil && offset > shares.offsets.upperBound:
                 done(.failure(.notLeaderOrFollower))
-            case .reset(let epoch, let offset): change(.reset(startOffset: lowered(offset)), epoch, for: request, in: shares, done)
+            case .reset(let epoch, let offset):
+                // Records that were deleted before the reset must not be reported as lost.
+                let start = offset < 0 ? offset : max(offset, shares.offsets.lowerBound)
+                change(.reset(startOffset: lowered(start)), epoch, for: request, in: shares, done)
             case .delete(let epoch): change(.delete, epoch, for: request, in: shares, done)
             case .describe(let offset, let rangesMax):
                 guard let leader else { return done(.success(ShareStateResult())) }

@@ -95,6 +95,7 @@ final class LogRetention: CoreService {
                 partition.producers.expire(silentFor: expiration)
                 hangingTransactions.inspect(partition)
                 stalledTransactions.inspect(partition)
+                context.gateway.shareLeaders.noticeDeletedRecords(in: group)
             }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }

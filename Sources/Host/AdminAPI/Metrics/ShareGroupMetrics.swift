@@ -16,7 +16,7 @@ enum ShareGroupMetrics {
         help: "Records that are acquired, are waiting for a retry, or are archiving (their dead letters are not written yet).")
     private static let events = Metric(
         .counter, "martlet_share_group_events_total", "group", "topic", "partition", "event",
-        help: "Records that were delivered, accepted, released, abandoned (a lock or session ended) or failed, under this leader.")
+        help: "Records delivered, accepted, released, abandoned (a lock or session ended), failed or deleted unfinished, under this leader.")
     private static let memory = Metric(
         .gauge, "martlet_share_group_memory_bytes", "group", "topic", "partition", help: "Memory of the delivery state on the leader.")
 
@@ -51,7 +51,7 @@ enum ShareGroupMetrics {
             let tally = report.tally
             return [
                 ("delivered", tally.delivered), ("accepted", tally.accepted), ("released", tally.released), ("abandoned", tally.abandoned),
-                ("failed", tally.failed),
+                ("failed", tally.failed), ("deleted", report.deleted),
             ]
         }
         write(memory) { [(nil, Int64($0.bytes))] }
