@@ -29,6 +29,8 @@ package struct PartitionSettings: Hashable, Sendable {
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place: ArchivePlace
     package var objects = Objects.own
+    /// False for a dead-letter topic, which must recognize a batch that its source sends again after an outage of any length.
+    package var expiresProducers = true
     /// Whether the topic is or was part of a link to another cluster.
     package var isLinked = false
     /// What leaders of lower epochs have archived may belong to a copy that a mirror has discarded.

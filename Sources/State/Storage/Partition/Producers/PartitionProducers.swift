@@ -224,6 +224,7 @@ package final class PartitionProducers {
         refusedBeginnings.forgetOld(at: now)
         batchesOfFormerLeaders.forgetOld(at: now)
         guard let leadership = partition.leadership else { return }
+        guard partition.settings.expiresProducers else { return evictIfFull(leadership) }
         leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.producers.ages.end(atLeast: expiration, before: now)
         // The batches in flight precede this entry in the log.

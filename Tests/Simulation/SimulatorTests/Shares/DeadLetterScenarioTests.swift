@@ -1,0 +1,44 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import KafkaRecords
+import Node
+import Replication
+import ShareDelivery
+import Storage
+import Testing
+
+@testable import Simulator
+
+@Suite struct DeadLetterScenarioTests {
+    private static let settings = ["errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true"]
+
+    private func headers(_ name: String, in cluster: ScriptedCluster) throws -> [String?] {
+        try cluster.deadLetters().map { DeliveryHistory.header(name, of: $0) }
+    }
+
+    @Test func aDeadLetterIsWrittenOnceAfterAnOutageThatOutlastsTheProducerExpiration() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        try cluster.run(until: "the cluster has share groups") { cluster.metadata(on: 1)?.featureLevel ?? .first >= .shareGroups }
+        try cluster.configure("producer.id.expiration.ms", "1")
+        try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "errors.deadletterqueue.topic.name", value: "dlq.jobs")]))
+        // The source has only one replica, so it stays unavailable.
+        try cluster.createPartition(on: [1])
+        _ = try cluster.share(.initialize(epoch: 1, startOffset: 0))
+        _ = try cluster.append(.record(), on: 1).get()
+        try cluster.createDeadLetterTopic()
+        try cluster.run(for: .seconds(1))
+        let target = try #require(cluster.core(3)?.engine.partition(cluster.deadLetterPartition)?.replica)
+        let (last, worker) = (target.last, try ScriptedWorker(cluster))
+        try worker.acknowledge(worker.fetch(), .reject)
+        try cluster.run(until: "the target has the batch") { target.last > last }
+        try #require(cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.archiving == 1)
+        cluster.kill(1)
+        try cluster.run(for: .seconds(22))
+        try #require(try headers("offset", in: cluster) == ["0"])
+        cluster.start(1)
+        try cluster.run(until: "the record is archived") { cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.failed == 1 }
+        #expect(try headers("offset", in: cluster) == ["0"])
+    }
+}
