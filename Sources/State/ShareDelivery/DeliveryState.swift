@@ -75,7 +75,14 @@ package struct DeliveryState: Hashable, Sendable {
     }
 
     /// The first offsets that wait for dead letters.
-    package func archivingOffsets(max count: Int) -> [Int64] { Array(archiving.runs.lazy.flatMap(\.range).prefix(count)) }
+    package func archivingOffsets(from start: Int64 = 0, max count: Int) -> [Int64] {
+        var (offsets, next) = ([Int64](), start)
+        while offsets.count < count, let run = archiving.first(from: next)?.range {
+            offsets += run.prefix(count - offsets.count)
+            next = run.upperBound
+        }
+        return offsets
+    }
 
     /// The number of unfinished offsets among those that the log has (KIP-1226).
     package func lag(in log: Range<Int64>) -> Int64 {

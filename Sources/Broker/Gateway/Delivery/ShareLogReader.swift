@@ -15,16 +15,13 @@ struct ShareLogReader {
     private static let smallReadBytes = 16 << 10
     private static let decompressedBytesMax = TopicRecordPolicy().decompressedBytesMax
 
-    /// - Parameters:
-    ///   - waitsForArchive: if false, the read fails with `overloaded` while its records are being downloaded.
-    ///   - done: may be called before this returns.
+    /// - Parameter done: may be called before this returns.
     func readWindow(
-        from offset: Int64, isSmall: Bool, committedOnly: Bool, withKeys: Bool, waitsForArchive: Bool,
+        from offset: Int64, isSmall: Bool, committedOnly: Bool, withKeys: Bool,
         done: @escaping (Result<(RecordWindow, [KeyedOffset]), StorageError>) -> Void
     ) {
         var request = ReadRequest(offset: offset, bytesMax: isSmall ? Self.smallReadBytes : Self.readBytes, atLeastOneBatch: true)
         request.committedOnly = committedOnly
-        request.waitsForArchive = waitsForArchive
         read(request, opensBatches: withKeys, done: done) { batches, end throws(RecordsError) in
             var (window, keys) = (RecordWindow(offsets: offset..<end), [KeyedOffset]())
             window.batches = batches.map { ($0.header.baseOffset..<$0.header.nextOffset, $0.bytes) }
@@ -41,25 +38,30 @@ struct ShareLogReader {
     /// Finds the records at ascending offsets.
     /// - Parameters:
     ///   - bytesMax: the search stops after the record that exceeds it. nil: the results have no keys, values and headers.
+    ///   - waitsForArchive: if false, the search stops at a record that is being downloaded, and fails with `overloaded` at the first.
     ///   - done: gets a result for each of the first offsets, at least one; nil where the log has no record.
     func findRecords(
-        at offsets: [Int64], bytesMax: Int?, after found: [Record?] = [], done: @escaping (Result<[Record?], StorageError>) -> Void
+        at offsets: [Int64], bytesMax: Int?, waitsForArchive: Bool = true, after found: [Record?] = [],
+        done: @escaping (Result<[Record?], StorageError>) -> Void
     ) {
         let rest = offsets.dropFirst(found.count)
         let room = bytesMax.map { limit in found.reduce(limit) { $0 - ($1?.payloadBytes ?? 0) } }
         guard let first = rest.first, room ?? 0 >= 0 else { return done(.success(found)) }
         let isDense = rest.dropFirst().first ?? .max < first + 1000
-        let request = ReadRequest(offset: first, bytesMax: isDense ? Self.readBytes : Self.smallReadBytes, atLeastOneBatch: true)
+        var request = ReadRequest(offset: first, bytesMax: isDense ? Self.readBytes : Self.smallReadBytes, atLeastOneBatch: true)
+        request.waitsForArchive = waitsForArchive
         let next = { (result: Result<[Record?], StorageError>) in
             let more: [Record?]
             switch result {
             case .success(let records): more = records
             case .failure(.offsetOutOfRange(let start, _)): more = rest.prefix { $0 < start || $0 == first }.map { _ in nil }
             case .failure(.recordsLost): more = [nil]
-            case .failure(let error): return done(.failure(error))
+            case .failure(let error): return done(waitsForArchive || found.isEmpty ? .failure(error) : .success(found))
             }
             // Reads from memory return at once, so this keeps the stack and the turn short.
-            _ = runtime.setTimer(at: runtime.now) { findRecords(at: offsets, bytesMax: bytesMax, after: found + more, done: done) }
+            _ = runtime.setTimer(at: runtime.now) {
+                findRecords(at: offsets, bytesMax: bytesMax, waitsForArchive: waitsForArchive, after: found + more, done: done)
+            }
         }
         read(request, opensBatches: true, done: next) { batches, end throws(RecordsError) in
             try Self.pick(rest.prefix { $0 < end }, from: batches, room: room)

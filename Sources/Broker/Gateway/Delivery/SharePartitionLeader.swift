@@ -39,10 +39,9 @@ final class SharePartitionLeader {
     private var purgeAt = 64
     private var settingsVersion: UInt64
     private var isScheduled = false
-    /// Whether records, or the start offset, are being looked up.
+    /// Whether local records, or the start offset, are being looked up.
     private var isReading = false
-    /// Retries that must come from tiered storage are not read for a while, so that newer records do not wait for them.
-    private var postponed: (below: Int64, until: Instant)?
+    private var archivedRead = ArchivedRead.idle
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
@@ -51,7 +50,6 @@ final class SharePartitionLeader {
     private var lastConfirmation: UInt64 = 0
 
     private static let changesPerEntry = 10000
-    private static let archiveErrorPause: Duration = .seconds(5)
     private static let retryPause: Duration = .milliseconds(50)
     /// A group may use this much while the budget is tight.
     private static let littleBytes = 64 << 10
@@ -165,12 +163,12 @@ final class SharePartitionLeader {
 
     private func run() {
         isScheduled = false
-        if let until = postponed?.until, until <= host.runtime.now { postponed = nil }
+        archivedRead.advance(to: host.runtime.now)
         refreshSettings()
         dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
         while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
         if !waiters.isEmpty { if state.hasStarted { serveWaiters() } else { chooseStart() } }
-        if !isReading, !isScheduled {
+        if !isReading, !archivedRead.isAwaited, !isScheduled {
             let told = newcomers
             newcomers = []
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
@@ -188,7 +186,7 @@ final class SharePartitionLeader {
         host.budget.add(bytes - chargedBytes)
         chargedBytes = bytes
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
-        if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
+        if let next = Instant.earliest(deadLetters.nextAttempt, archivedRead.deadline) { wake(at: next) }
     }
 
     private func wake(at deadline: Instant) {
@@ -323,9 +321,10 @@ final class SharePartitionLeader {
     }
 
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
-        guard !isReading, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
-        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < end, !windows.has(offset) { return (offset, false) }
-        guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
+        guard !isReading, !archivedRead.isAwaited, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
+        let start = archivedRead == .idle ? 0 : partition.localStart
+        if let offset = dispatcher.firstReady(from: start), offset < end, !windows.has(offset) { return (offset, false) }
+        guard let offset = dispatcher.firstUnkeyed, offset >= start, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
             return nil
         }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
@@ -336,25 +335,23 @@ final class SharePartitionLeader {
     }
 
     private func read(from offset: Int64, withKeys: Bool) {
-        isReading = true
+        let isArchived = offset < partition.localStart
+        if isArchived { archivedRead = .begun(isRetry: offset < state.end, at: host.runtime.now) } else { isReading = true }
         let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
         let committedOnly = settings.committedOnly
-        let archivedEnd = min(state.end, partition.localStart)
-        let (mayPostpone, isSmall) = (!withKeys && offset < archivedEnd, isLoneRetry || host.budget.isTight)
+        let isSmall = isLoneRetry || host.budget.isTight
         var hasReturned = false
         defer { hasReturned = true }
-        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys, waitsForArchive: !mayPostpone) {
-            [weak self] result in
+        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys) { [weak self] result in
             guard let self, !isStopped else { return }
-            isReading = false
+            if isArchived { archivedRead = .idle } else { isReading = false }
             switch result {
             case .success(let (window, keys)) where committedOnly == settings.committedOnly:
                 windows.insert(window, at: host.runtime.now)
                 if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
             case .success, .failure(.offsetOutOfRange): break
-            case .failure(.overloaded) where mayPostpone: postponed = (archivedEnd, host.runtime.now + Self.retryPause)
             case .failure(let error):
-                if mayPostpone { postponed = (archivedEnd, host.runtime.now + Self.archiveErrorPause) }
+                if isArchived { archivedRead = .failed(at: host.runtime.now) }
                 failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
             }
             if hasReturned { schedule() }

@@ -41,4 +41,26 @@ import Testing
         try cluster.run(until: "the record is archived") { cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.failed == 1 }
         #expect(try headers("offset", in: cluster) == ["0"])
     }
+
+    @Test func anOutageOfTheArchiveDelaysOnlyTheDeadLettersOfItsRecords() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
+        let settings = Self.settings.sorted { $0.key < $1.key }.map { ConfigUpdate(name: $0.key, value: $0.value) }
+        try cluster.commit(.setGroupConfigs(group: "workers", settings))
+        try cluster.createDeadLetterTopic()
+        _ = try cluster.share(.initialize(epoch: 1, startOffset: 4))
+        let worker = try ScriptedWorker(cluster)
+        try #require(try worker.fetch() == [4])
+        try cluster.dropLocalCopies()
+        cluster.store.intercept { _ in .unavailable("it is down") }
+        try cluster.appendRecords(1)
+        try #require(try worker.fetch() == [5])
+        try worker.acknowledge([4, 5], .reject)
+        try cluster.run(for: .seconds(2))
+        #expect(try headers("offset", in: cluster) == ["5"])
+        #expect(try cluster.share().deadLetterError?.hasPrefix("the failed records cannot be read") == true)
+        cluster.store.intercept(nil)
+        try cluster.run(until: "both are archived") { cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.failed == 2 }
+        #expect(try headers("offset", in: cluster) == ["5", "4"])
+        #expect(try headers("copy.error", in: cluster) == [nil, nil])
+    }
 }

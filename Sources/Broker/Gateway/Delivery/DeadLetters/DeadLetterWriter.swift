@@ -24,11 +24,14 @@ final class DeadLetterWriter {
     private var pause = RetryPause(.milliseconds(20)...Duration.seconds(1))
     /// The id and the last epoch that this leader has used.
     private var producer: (id: Int64, epoch: Int16)?
+    /// Whether the current attempt leaves out records that cannot be read from tiered storage. Its success then does not end the trouble.
+    private var skipsArchive = false
 
     private static let lettersMax = 1000
     private static let topicRemedy =
         "create or fix the dead-letter topic, which needs \(TopicConfigs.deadLetterGroupEnable.name)=true, or change the group's "
         + ShareDeliveryConfigs.deadLetterTopic.name
+    private static let sourceRemedy = "check the tiered storage and the disk that have the records"
     private static let permissionRemedy = "add the ACL, or run `martlet groups configure --dead-letter-topic` as a user who has it"
 
     init(_ leader: SharePartitionLeader, targets: DeadLetterTargets) { (self.leader, self.targets) = (leader, targets) }
@@ -38,7 +41,7 @@ final class DeadLetterWriter {
     /// Starts an attempt if one is due. Call it while records are archiving.
     func advance() {
         guard phase != .writing, nextAttempt ?? .origin <= targets.runtime.now else { return }
-        phase = .writing
+        (phase, skipsArchive) = (.writing, false)
         let (state, name) = (leader.state, leader.settings.deadLetterTopic)
         let offsets = state.archivingOffsets(max: Self.lettersMax)
         guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
@@ -47,7 +50,7 @@ final class DeadLetterWriter {
             return fail(denial, remedy: Self.permissionRemedy)
         }
         if let write = state.deadLetterWrite, let topic = begunTopic {
-            return compose(write.offsets, for: topic, bytesMax: .max) { $0.send($1, as: write, to: topic) }
+            return compose(write.offsets, for: topic, isBegun: true) { $0.send($1, as: write, to: topic) }
         }
         // The target of a begun write may be missing only because this node's metadata is old.
         guard let write = state.deadLetterWrite else { return findTarget(name, for: offsets) }
@@ -63,15 +66,15 @@ final class DeadLetterWriter {
         let next = step { (writer, found: Result<TopicRecord, DeadLetterTargets.Obstacle>) in
             switch found {
             case .failure(let obstacle): writer.fail(obstacle.reason)
-            case .success(let topic):
-                writer.compose(offsets, for: topic, bytesMax: DeadLetterBatch.usualBytesMax) { $0.begin($1, to: topic) }
+            case .success(let topic): writer.compose(offsets, for: topic, isBegun: false) { $0.begin($1, to: topic) }
             }
         }
         targets.find(name, for: leader.partition.topic, done: next)
     }
 
+    /// - Parameter isBegun: whether the batch may have reached its target, and must have exactly these records.
     private func compose(
-        _ offsets: [Int64], for topic: TopicRecord, bytesMax: Int, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void
+        _ offsets: [Int64], for topic: TopicRecord, isBegun: Bool, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void
     ) {
         let state = leader.state
         var batch = DeadLetterBatch(
@@ -81,13 +84,21 @@ final class DeadLetterWriter {
         guard batch.copies else { return then(self, batch) }
         let next = step { (writer, found: Result<[Record?], StorageError>) in
             switch found {
-            case .failure(let error): writer.fail("the failed records cannot be read: \(error.cause)")
+            case .failure(let error):
+                let cause = error == .overloaded ? "they are still being downloaded" : "\(error.cause)"
+                let (reason, localStart) = ("the failed records cannot be read: \(cause)", writer.leader.partition.localStart)
+                let local = writer.leader.state.archivingOffsets(from: localStart, max: Self.lettersMax)
+                guard !isBegun, offsets.first ?? .max < localStart, !local.isEmpty else { return writer.fail(reason, remedy: Self.sourceRemedy) }
+                writer.noteTrouble(reason, remedy: Self.sourceRemedy)
+                writer.skipsArchive = true
+                writer.compose(local, for: topic, isBegun: false, then: then)
             case .success(let records):
                 batch.letters = zip(batch.letters, records).map { .init(offset: $0.offset, status: $0.status, original: $1) }
                 then(writer, batch)
             }
         }
-        leader.reader.findRecords(at: batch.letters.map(\.offset), bytesMax: bytesMax, done: next)
+        let bytesMax = isBegun ? Int.max : DeadLetterBatch.usualBytesMax
+        leader.reader.findRecords(at: batch.letters.map(\.offset), bytesMax: bytesMax, waitsForArchive: isBegun, done: next)
     }
 
     private func begin(_ candidates: DeadLetterBatch, to topic: TopicRecord) {
@@ -122,7 +133,9 @@ final class DeadLetterWriter {
         targets.runtime.runOnLane(work: { _ in Result { () throws(RecordsError) in try batch.encoded(as: write, at: now) } }, done: encoded)
     }
 
-    private func archive(_ offsets: [Int64]) { commit(.archive(offsets)) { $0.noteSuccess() } }
+    private func archive(_ offsets: [Int64]) {
+        commit(.archive(offsets)) { writer in if writer.skipsArchive { writer.phase = .idle } else { writer.noteSuccess() } }
+    }
 
     private func commit(_ action: DeliveryCommand.Action, then: @escaping (DeadLetterWriter) -> Void) {
         // A command fails only when the leader stops.
@@ -147,10 +160,15 @@ final class DeadLetterWriter {
     }
 
     private func fail(_ reason: String, remedy: String = DeadLetterWriter.topicRemedy) {
+        phase = .paused(until: targets.runtime.now + pause.failed())
+        leader.schedule()
+        noteTrouble(reason, remedy: remedy)
+    }
+
+    private func noteTrouble(_ reason: String, remedy: String) {
         let now = targets.runtime.now
         let since = trouble?.since ?? now
-        (phase, trouble) = (.paused(until: now + pause.failed()), (reason, since))
-        leader.schedule()
+        trouble = (reason, since)
         guard now - since >= targets.localNode.limits.shares.deadLetterStallMax else { return }
         let text = "the dead letters of \(leader.name) cannot be written: \(reason)"
         targets.problems.set(problemKey, NodeProblem(.deadLettersStalled, text, remedy: "\(remedy); writing resumes by itself"))
