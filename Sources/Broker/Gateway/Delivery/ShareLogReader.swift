@@ -35,6 +35,17 @@ struct ShareLogReader {
         }
     }
 
+    /// The size of the batches that one read from an offset finds, and the offset after them.
+    func measure(
+        from offset: Int64, bytesMax: Int, committedOnly: Bool, done: @escaping (Result<(bytes: Int, end: Int64), StorageError>) -> Void
+    ) {
+        var request = ReadRequest(offset: offset, bytesMax: bytesMax, atLeastOneBatch: true)
+        request.committedOnly = committedOnly
+        read(request, opensBatches: false, done: done) { batches, end throws(RecordsError) in
+            (bytes: batches.reduce(0) { $0 + $1.bytes.readableBytes }, end: end)
+        }
+    }
+
     /// Finds the records at ascending offsets.
     /// - Parameters:
     ///   - bytesMax: the search stops after the record that exceeds it. nil: the results have no keys, values and headers.

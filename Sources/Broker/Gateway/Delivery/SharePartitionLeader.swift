@@ -136,6 +136,12 @@ final class SharePartitionLeader {
         if !waiters.isEmpty { schedule() }
     }
 
+    /// For a fetch that has not added its claim yet.
+    func prepareToDeliver() {
+        refreshSettings()
+        if !state.hasStarted { chooseStart() }
+    }
+
     func release(session: UInt64) {
         refreshSettings()
         dispatcher.release(session: session, at: time)

@@ -30,11 +30,12 @@ final class ScriptedWorker {
         self.link = link
     }
 
-    func beginFetch(max: Int32 = 100, waitMilliseconds: Int32 = 300) -> ScriptedCluster.Pending<ShareFetchResponse> {
+    func beginFetch(max: Int32 = 100, waitMilliseconds: Int32 = 300, minBytes: Int32 = 0) -> ScriptedCluster.Pending<ShareFetchResponse> {
         epoch += 1
         var request = ShareFetchRequest()
         (request.groupId, request.memberId, request.shareSessionEpoch) = ("workers", member, epoch)
         (request.maxWaitMs, request.maxRecords, request.shareAcquireMode) = (waitMilliseconds, max, 1)
+        request.minBytes = minBytes
         request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [ShareFetchRequest.Partition()]) }]
         return send(request)
     }

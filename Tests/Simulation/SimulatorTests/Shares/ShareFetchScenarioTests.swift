@@ -11,6 +11,25 @@ import Testing
 @testable import Simulator
 
 @Suite struct ShareFetchScenarioTests {
+    private func report(in cluster: ScriptedCluster) -> SharePartitionReport? { cluster.core(1)?.gateway.shareLeaders.reports.first }
+
+    @Test(arguments: [false, true]) func aFetchWaitsForItsMinimumBytesWithoutLocks(isForwarded: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: isForwarded ? 3 : 1) { $0.hasSingleAddress = isForwarded }
+        try cluster.createQueue(records: 1)
+        try cluster.run(for: .seconds(1))
+        let worker = try ScriptedWorker(cluster, on: isForwarded ? 2 : 1)
+        let pending = worker.beginFetch(waitMilliseconds: 30000, minBytes: 1000)
+        try cluster.run(for: .milliseconds(500))
+        try #require(pending.result == nil)
+        #expect(report(in: cluster)?.figures.acquired == 0)
+        _ = try cluster.append(.record(bytes: 1000), on: 1).get()
+        try cluster.run(for: .milliseconds(500))
+        #expect(pending.result?.offsets == [0, 1])
+
+        _ = try cluster.append(.record(), on: 1).get()
+        #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
+    }
+
     @Test func aBacklogThatCannotBeDownloadedDoesNotStopLocalRecords() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         _ = try cluster.share(.initialize(epoch: 1, startOffset: 4))

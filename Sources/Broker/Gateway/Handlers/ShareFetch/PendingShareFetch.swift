@@ -10,6 +10,7 @@ import ShareDelivery
 final class PendingShareFetch: LongPoll {
     private enum State {
         case acknowledging
+        case awaitingBacklog(ShareBacklogWait)
         case tryingFirst
         case tryingAll
         /// The claim is closed. Records that were acquired before are still on their way.
@@ -30,6 +31,8 @@ final class PendingShareFetch: LongPoll {
     private var builder: ShareResponseBuilder
     private var state = State.acknowledging
     private var deadline: Instant
+    /// The request's `MinBytes`, and how long it waits for them; nil if any record will do.
+    private var wantedBacklog: (bytes: Int, until: Instant)?
     private var patienceEnd = Instant.origin
     private var timer: (id: Timers.ID, at: Instant)?
     /// Partitions of this core report while they are being asked.
@@ -50,6 +53,9 @@ final class PendingShareFetch: LongPoll {
         partitions = exchange.epoch == ShareSessions.finalEpoch || message.isRenewAck ? [] : exchange.session.partitions
         deadline = shares.runtime.now + .milliseconds(partitions.isEmpty || message.maxRecords == 0 ? 0 : max(0, message.maxWaitMs))
         let connection = exchange.request.connection
+        if message.minBytes > 1, !partitions.isEmpty, message.maxRecords != 0 || connection.isForwarded {
+            wantedBacklog = (Int(message.minBytes), shares.runtime.now + .milliseconds(max(0, message.maxWaitMs)))
+        }
         var bytes = min(Int(max(0, message.maxBytes)), shares.quotas.fetchBytesMax(for: exchange.request))
         if connection.isForwarded { bytes = min(bytes, shares.localNode.limits.forwarding.fetchBytesMax) }
         let allowance = FetchAllowance(
@@ -73,14 +79,27 @@ final class PendingShareFetch: LongPoll {
                 builder.setAcknowledged(part.partition, failure)
                 if failure == nil { confirmed.insert(part.partition) }
             }
-            state = partitions.count > 1 ? .tryingFirst : .tryingAll
-            ask(partitions.isEmpty ? [] : [first])
+            awaitBacklog()
         }
     }
 
+    private func awaitBacklog() {
+        guard let (bytes, end) = wantedBacklog, !request.connection.fetches.isMetadataRefreshDue else { return askFirst() }
+        let wait = ShareBacklogWait(for: bytes, in: partitions, until: end, exchange, shares) { [weak self] in
+            if let self, case .awaitingBacklog = state { askFirst() }
+        }
+        state = .awaitingBacklog(wait)
+        wait.poll()
+    }
+
+    private func askFirst() {
+        state = partitions.count > 1 ? .tryingFirst : .tryingAll
+        ask(partitions.isEmpty ? [] : [first])
+    }
+
     func endLongPoll() {
-        deadline = min(deadline, shares.runtime.now)
-        advance()
+        (deadline, wantedBacklog) = (min(deadline, shares.runtime.now), nil)
+        if case .awaitingBacklog(let wait) = state { wait.end() } else { advance() }
     }
 
     func abandon() {
@@ -95,17 +114,13 @@ final class PendingShareFetch: LongPoll {
     private func ask(_ positions: [Int]) {
         defer { advance() }
         guard let allowance = claim.allowance else { return }
-        let (now, metadata) = (shares.runtime.now, shares.cluster.metadata)
-        let restore = PendingRestore(in: metadata)
-        (isAsking, patienceEnd) = (true, now + Self.patience)
+        (isAsking, patienceEnd) = (true, shares.runtime.now + Self.patience)
         var byNode: [NodeID: [Int]] = [:]
         for position in positions {
             let partition = partitions[position]
             switch shares.server(of: partition, for: request) {
             case .nobody(let failure): fail(position, with: failure)
-            // The group's start offsets are not restored yet.
-            case _ where restore?.holds(metadata.topic(id: partition.topicID)) ?? false: break
-            case _ where shares.groupGate.holds(exchange.group.text, in: partition.topicID): break
+            case _ where shares.isHeld(partition, for: exchange.group): break
             case .remote(let node): byNode[node, default: []].append(position)
             case .local(let id):
                 silent.insert(position)
@@ -183,7 +198,7 @@ final class PendingShareFetch: LongPoll {
         let now = shares.runtime.now
         let awaitsPartitions = !silent.isEmpty && now < patienceEnd
         switch state {
-        case .acknowledging, .done: break
+        case .acknowledging, .awaitingBacklog, .done: break
         case .tryingFirst:
             guard !awaitsPartitions else { return wake(at: patienceEnd) }
             state = .tryingAll

@@ -6,8 +6,6 @@ import KafkaProtocol
 /// ShareFetch, v1-v2 (KIP-932).
 ///
 /// - v2: renewals (KIP-1222), and a strict limit on the records (KIP-1206).
-///
-/// `MinBytes` has no effect: a fetch responds as soon as it has records, because their locks are running.
 struct ShareFetchHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 1...2
     /// The session is on this node, which forwards single partitions: see ``ShareForwarder``.

@@ -40,14 +40,14 @@ struct ShareForwarder {
     }
 
     func fetch(
-        _ partitions: [SharedPartition], within allowance: FetchAllowance, wait: Duration,
+        _ partitions: [SharedPartition], within allowance: FetchAllowance, wait: Duration, bytesMin: Int = 0,
         done: @escaping ([Result<Acquisition, ShareFailure>]) -> Void
     ) {
         var message = ShareFetchRequest()
         (message.groupId, message.memberId) = (exchange.group.text, exchange.holder.member.text)
         (message.maxWaitMs, message.maxBytes) = (Int32(clamping: wait.milliseconds), Int32(clamping: allowance.bytes))
         (message.maxRecords, message.batchSize) = (Int32(clamping: allowance.records), Int32(clamping: allowance.rangeSize))
-        message.shareAcquireMode = allowance.isStrict ? 1 : 0
+        (message.shareAcquireMode, message.minBytes) = (allowance.isStrict ? 1 : 0, Int32(clamping: bytesMin))
         message.topics = partitions.map { partition in
             .with { ($0.topicId, $0.partitions) = (partition.topicID, [.with { $0.partitionIndex = partition.index }]) }
         }

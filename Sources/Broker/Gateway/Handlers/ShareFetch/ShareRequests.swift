@@ -131,6 +131,13 @@ final class ShareRequests {
         return .remote(leader)
     }
 
+    /// Whether a restore or a link has yet to set the group's start offset in the partition.
+    func isHeld(_ partition: SharedPartition, for group: Name) -> Bool {
+        let metadata = cluster.metadata
+        return PendingRestore(in: metadata)?.holds(metadata.topic(id: partition.topicID)) ?? false
+            || groupGate.holds(group.text, in: partition.topicID)
+    }
+
     /// The other node that leads a partition (KIP-951); nil if the client must refresh its metadata instead.
     func leaderHint(for partition: SharedPartition, to request: Request) -> (epoch: Int32, node: ShareFetchResponse.NodeEndpoint)? {
         let metadata = cluster.metadata
