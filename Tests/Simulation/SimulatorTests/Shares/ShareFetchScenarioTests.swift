@@ -30,6 +30,29 @@ import Testing
         #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
     }
 
+    @Test func aWorkerThatDisconnectsDuringAFetchGivesItsRecordsBackWithoutADelivery() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        cluster.world.network.closesInOrder.store(true, ordering: .relaxed)
+        try cluster.createQueue(records: 2)
+        let (leaving, staying) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        leaving.link.introduce(as: "apache-kafka-java", version: "4.3.0", cluster.world)
+        leaving.link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(200))
+        // The leader hands records over only when a follower has confirmed that it leads.
+        for follower in [1, 2] { cluster.world.network.clog(from: follower, to: 0, for: 40_000_000) }
+        let lost = leaving.beginFetch()
+        try cluster.run(until: "the fetch has acquired the records") { report(in: cluster)?.figures.acquired == 2 }
+        leaving.link.hangUp(cluster.world)
+        try cluster.run(until: "the locks have ended") { report(in: cluster)?.figures.acquired == 0 }
+        #expect(lost.result == nil)
+        #expect(report(in: cluster)?.tally.delivered == 2)
+        #expect(report(in: cluster)?.tally.abandoned == 0)
+
+        let response = try staying.finish(staying.beginFetch())
+        #expect(response.offsets == [0, 1])
+        #expect(response.topics.flatMap(\.partitions).flatMap(\.acquiredRecords).allSatisfy { $0.deliveryCount == 1 })
+    }
+
     @Test func aBacklogThatCannotBeDownloadedDoesNotStopLocalRecords() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         _ = try cluster.share(.initialize(epoch: 1, startOffset: 4))
