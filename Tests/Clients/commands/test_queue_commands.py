@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from confluent_kafka import ShareConsumer
+from confluent_kafka import Producer, ShareConsumer
 
 from harness.acls import CONFIG, acls, add_users
 from harness.cluster import Cluster
@@ -90,6 +90,29 @@ def test_a_redrive_fails_for_expired_originals_unless_it_may_copy_them(martlet: 
     assert "2 left: the original is gone" in queue.groups("redrive", "--execute", status=1)
     assert queue.json("redrive", "--copy-expired-to", queue.name, "--execute")["copied"] == 2
     assert martlet.martlet("consume", queue.name, "--from", "6", "--format", r"%k %v %h\n") == "k0 v0 \nk1 v1 \n"
+
+
+def test_a_redrive_does_not_take_a_new_topic_for_the_deleted_one(martlet: Node) -> None:
+    queue, rescued = Queue(martlet, "share.auto.offset.reset=earliest"), fresh("rescued")
+    queue.reject_all()
+    martlet.martlet("topics", "delete", queue.name)
+    for topic in (queue.name, rescued):
+        martlet.martlet("topics", "create", topic, "--partitions", "1")
+    martlet.martlet("produce", queue.name, stdin="v7\nv8\n")
+    assert queue.consume("--max", "2", "--follow", "--acknowledge", "reject") == ["v7", "v8"]
+    until("the dead letters are written", lambda: queue.json("describe")["lag"] == 0)
+    tally = queue.json("redrive", "--key", "k0", "--force", "--execute", status=1)
+    assert (tally["redriven"], tally["expired"]) == (0, 1)
+
+    # Release 0.4.0 wrote no topic id.
+    headers = {"topic": queue.name, "partition": "0", "offset": "1", "group": queue.name}
+    producer = Producer({"bootstrap.servers": martlet.address})
+    producer.produce(f"dlq.{queue.name}", key="old", headers={f"__dlq.errors.{name}": value for name, value in headers.items()})
+    assert producer.flush(DEADLINE) == 0
+    assert queue.json("redrive", "--key", "old", "--execute")["redriven"] == 1
+    tally = queue.json("redrive", "--copy-expired-to", rescued, "--execute")
+    assert (tally["redriven"], tally["copied"]) == (1, 6)
+    assert queue.consume("--max", "2") == ["v7", "v8"]
 
 
 def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(martlet: Node) -> None:

@@ -1,6 +1,6 @@
 import Foundation
 package import KafkaMessages
-import KafkaProtocol
+package import KafkaProtocol
 
 /// A share group's progress in one partition. Only Martlet reports more than the start offset and the lag.
 package struct QueuePartition: Sendable, Encodable {
@@ -128,12 +128,13 @@ package struct ShareGroupAdmin: Sendable {
     }
 
     /// Makes failed records available to the group again. Only Martlet can do that.
+    /// - Parameter topicID: the records are expired if the topic now has another id. Zero matches any id.
     /// - Returns: the outcome for each offset.
     package func redrive(
-        _ offsets: [Int64], of place: TopicPartition, isDryRun: Bool, isForced: Bool
+        _ offsets: [Int64], of place: TopicPartition, topicID: KafkaUUID, isDryRun: Bool, isForced: Bool
     ) async throws(KafkaClientError) -> [Redriven] {
         var request = AlterShareGroupOffsetsRequest.with { ($0.groupId, $0.redriveDryRun, $0.redriveForced) = (group, isDryRun, isForced) }
-        request.redrives = [.with { ($0.topic, $0.partitionIndex, $0.offsets) = (place.topic, place.partition, offsets) }]
+        request.redrives = [.with { ($0.topic, $0.topicId, $0.partitionIndex, $0.offsets) = (place.topic, topicID, place.partition, offsets) }]
         let response = try await send(request) { response in
             // Other servers ignore the redrive, and take the request for a reset of no partitions.
             guard let code = response.redrives.first?.errorCode else {

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Foundation
 package import KafkaClient
 import KafkaMessages
+import KafkaProtocol
 import NIOCore
 
 /// Reads a dead-letter topic, and makes the original records available again to the share group that failed them.
@@ -52,6 +53,15 @@ package final class DeadLetterRedrive {
         package var hasMore = false
     }
 
+    /// The partition of a dead letter's original. A topic that is created again has the same name and offsets, but another id.
+    private struct OriginalPartition: Hashable, Comparable {
+        var place: TopicPartition
+        /// Zero for the dead letters of release 0.4.0.
+        var topicID: KafkaUUID
+
+        static func < (a: Self, b: Self) -> Bool { (a.place, a.topicID) < (b.place, b.topicID) }
+    }
+
     private static let headerPrefix = "__dlq.errors."
     private static let chunkMax = 1000
 
@@ -61,7 +71,7 @@ package final class DeadLetterRedrive {
     private let client: KafkaClient
     private let producer: KafkaProducer
     /// A record that has failed several times has several dead letters.
-    private var seen: [TopicPartition: Set<Int64>] = [:]
+    private var seen: [OriginalPartition: Set<Int64>] = [:]
     private let begun = ContinuousClock.now
     private var nextChunkAt = ContinuousClock.now
 
@@ -112,7 +122,7 @@ package final class DeadLetterRedrive {
 
     /// - Returns: whether to read on.
     private func take(_ records: [ConsumerRecord]) async throws -> Bool {
-        var letters: [TopicPartition: [(offset: Int64, record: ConsumerRecord)]] = [:]
+        var letters: [OriginalPartition: [(offset: Int64, record: ConsumerRecord)]] = [:]
         for record in records {
             guard let (place, offset) = origin(ofMatching: record), seen[place, default: []].insert(offset).inserted else { continue }
             letters[place, default: []].append((offset, record))
@@ -131,11 +141,13 @@ package final class DeadLetterRedrive {
     }
 
     /// Nil if the record is not a dead letter of this group, or does not pass the filters.
-    private func origin(ofMatching record: ConsumerRecord) -> (TopicPartition, Int64)? {
-        // The original's headers come first, and may have the same names.
+    private func origin(ofMatching record: ConsumerRecord) -> (OriginalPartition, Int64)? {
+        // The original's headers come first, and may have the same names. The dead letter's own begin with the topic.
+        let first = ByteBuffer(string: Self.headerPrefix + "topic")
+        let own = record.headers[(record.headers.lastIndex { $0.name == first } ?? 0)...]
         func header(_ name: String) -> String? {
             let full = ByteBuffer(string: Self.headerPrefix + name)
-            return record.headers.last { $0.name == full }?.value.map { String(buffer: $0) }
+            return own.last { $0.name == full }?.value.map { String(buffer: $0) }
         }
         guard header("group") == group, let topic = header("topic"), let partition = header("partition").flatMap({ Int32($0) }),
             let offset = header("offset").flatMap({ Int64($0) }), options.offsets.isEmpty || options.offsets.contains(offset),
@@ -143,17 +155,18 @@ package final class DeadLetterRedrive {
         else { return nil }
         if let key = options.key, record.key != ByteBuffer(string: key) { return nil }
         if let text = options.text, record.text?.contains(text) != true { return nil }
-        return (TopicPartition(topic, partition), offset)
+        let topicID = header("topic.id").flatMap { KafkaUUID($0) } ?? .zero
+        return (OriginalPartition(place: TopicPartition(topic, partition), topicID: topicID), offset)
     }
 
     /// Handles the first letters, as far as the maximum and a tenth of a second at the rate allow. A dry run finds that point, so that
     /// letters which need nothing are skipped at full speed.
     /// - Returns: how many it has handled.
-    private func redrive(_ letters: [(offset: Int64, record: ConsumerRecord)], of place: TopicPartition, atMost left: Int) async throws
+    private func redrive(_ letters: [(offset: Int64, record: ConsumerRecord)], of origin: OriginalPartition, atMost left: Int) async throws
         -> Int
     {
         let (admin, rate) = (ShareGroupAdmin(client, group: group), options.executes ? options.rate : nil)
-        var outcomes = try await admin.redrive(letters.map(\.offset), of: place, isDryRun: true, isForced: options.isForced)
+        var outcomes = try await admin.redrive(letters.map(\.offset), of: origin.place, topicID: origin.topicID, isDryRun: true, isForced: options.isForced)
         func copy(_ index: Int) -> ProducerRecord? { outcomes[index] == .expired ? self.copy(of: letters[index].record) : nil }
         let due = outcomes.indices.filter { outcomes[$0] == .redriven || copy($0) != nil }
         let allowed = min(left, rate.map { max(1, $0 / 10) } ?? .max)
@@ -162,7 +175,7 @@ package final class DeadLetterRedrive {
             try await Task.sleep(until: nextChunkAt)
             if let rate { nextChunkAt = .now + .seconds(min(due.count, allowed)) / rate }
             let offsets = letters.prefix(outcomes.count).map(\.offset)
-            outcomes = try await admin.redrive(offsets, of: place, isDryRun: false, isForced: options.isForced)
+            outcomes = try await admin.redrive(offsets, of: origin.place, topicID: origin.topicID, isDryRun: false, isForced: options.isForced)
         }
         let copies = outcomes.indices.compactMap(copy)
         tally.redriven += outcomes.count { $0 == .redriven }

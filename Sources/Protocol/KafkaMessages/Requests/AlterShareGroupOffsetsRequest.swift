@@ -140,6 +140,8 @@ extension AlterShareGroupOffsetsRequest {
         public var partitionIndex: Int32 = 0
         /// All versions.
         public var offsets: [Int64] = []
+        /// All versions, tag 10000.
+        public var topicId: KafkaUUID = .zero
 
         public init() {}
 
@@ -147,14 +149,32 @@ extension AlterShareGroupOffsetsRequest {
             self.topic = try reader.string(true)
             self.partitionIndex = try reader.int32()
             self.offsets = try reader.int64s(true)
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 10000:
+                    self.topicId = try reader.uuid()
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.string(self.topic, true)
             writer.int32(self.partitionIndex)
             writer.int64s(self.offsets, true)
-            writer.noTags()
+            var tags: UInt32 = 0
+            let hasTopicId = self.topicId != .zero
+            if hasTopicId { tags += 1 }
+            writer.tagCount(tags)
+            if hasTopicId {
+                let mark = writer.beginTag(10000)
+                writer.uuid(self.topicId)
+                writer.endTag(mark)
+            }
         }
     }
 }

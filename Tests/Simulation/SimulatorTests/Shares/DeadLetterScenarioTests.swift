@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import Node
@@ -42,6 +43,27 @@ import Testing
         #expect(try headers("offset", in: cluster) == ["0"])
     }
 
+    @Test func aRedriveAcceptsTheIDsOfARestoredTopicAndOfItsOriginButNoOther() throws {
+        let old = try ScriptedCluster.withArchivedRecords()
+        let new = try old.restored()
+        try new.run(until: "the records are restored") { new.replica(on: 1)?.highWatermark == 5 }
+        _ = try new.share(.initialize(epoch: 1, startOffset: 5))
+        let (topic, originID) = (new.world.topics[0], old.world.topics[0].id)
+        try #require(topic.id != originID)
+        var request = AlterShareGroupOffsetsRequest()
+        (request.groupId, request.redriveDryRun, request.redriveForced) = ("workers", true, true)
+        request.redrives = [topic.id, originID, KafkaUUID.zero, KafkaUUID(high: 9, low: 9)].map { id in
+            .with { ($0.topic, $0.topicId, $0.offsets) = (topic.name, id, [0]) }
+        }
+        let (link, pending) = (try new.connect(to: 1), ScriptedCluster.Pending<AlterShareGroupOffsetsResponse>())
+        link.ask(request, 0...0, new.world) { response, _ in pending.result = response }
+        link.flush(new.world)
+        try new.run(until: "the node responds") { pending.result != nil }
+        let results = try #require(pending.result).redrives
+        #expect(results.map(\.errorCode) == [ErrorCode.none, .none, .none, .unknownTopicOrPartition])
+        #expect(results.flatMap(\.outcomes) == Array(repeating: RedriveOutcome.redriven.rawValue, count: 3))
+    }
+
     @Test func anOutageOfTheArchiveDelaysOnlyTheDeadLettersOfItsRecords() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         let settings = Self.settings.sorted { $0.key < $1.key }.map { ConfigUpdate(name: $0.key, value: $0.value) }
@@ -61,6 +83,7 @@ import Testing
         cluster.store.intercept(nil)
         try cluster.run(until: "both are archived") { cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.failed == 2 }
         #expect(try headers("offset", in: cluster) == ["5", "4"])
+        #expect(try headers("topic.id", in: cluster).last == "\(cluster.world.topics[0].id)")
         #expect(try headers("copy.error", in: cluster) == [nil, nil])
     }
 }

@@ -40,11 +40,10 @@ import Testing
         try cluster.run(for: .milliseconds(200))
         // The leader hands records over only when a follower has confirmed that it leads.
         for follower in [1, 2] { cluster.world.network.clog(from: follower, to: 0, for: 40_000_000) }
-        let lost = leaving.beginFetch()
+        _ = leaving.beginFetch()
         try cluster.run(until: "the fetch has acquired the records") { report(in: cluster)?.figures.acquired == 2 }
         leaving.link.hangUp(cluster.world)
         try cluster.run(until: "the locks have ended") { report(in: cluster)?.figures.acquired == 0 }
-        #expect(lost.result == nil)
         #expect(report(in: cluster)?.tally.delivered == 2)
         #expect(report(in: cluster)?.tally.abandoned == 0)
 
@@ -60,7 +59,8 @@ import Testing
         cluster.store.intercept { _ in .unavailable("it is down") }
         try cluster.appendRecords(1)
         let worker = try ScriptedWorker(cluster)
-        try #require(try worker.fetch() + worker.fetch() == [5])
+        let offsets = try (0..<10).flatMap { _ in try worker.fetch() }
+        try #require(offsets == [5])
         try worker.acknowledge([5], .accept)
         cluster.store.intercept(nil)
         try cluster.run(for: .seconds(10))

@@ -1,3 +1,4 @@
+import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import ShareDelivery
@@ -13,6 +14,7 @@ struct DeadLetterBatch: Sendable {
 
     var group: String
     var topic: String
+    var topicID: KafkaUUID
     var partition: Int32
     var copies: Bool
     var policy: TopicRecordPolicy
@@ -27,7 +29,7 @@ struct DeadLetterBatch: Sendable {
     mutating func trimToFit() {
         var room = min(policy.batchBytesMax, Self.usualBytesMax) - RecordBatchHeader.byteCount
         let fitting = letters.prefix { letter in
-            room -= 400 + group.utf8.count + topic.utf8.count + (letter.original?.payloadBytes ?? 0)
+            room -= 450 + group.utf8.count + topic.utf8.count + (letter.original?.payloadBytes ?? 0)
             return room >= 0
         }
         letters = Array(letters.prefix(max(1, fitting.count)))
@@ -65,6 +67,7 @@ struct DeadLetterBatch: Sendable {
             add(
                 "message", letter.status.phase == .rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold."
             )
+            add("topic.id", "\(topicID)")
             if let original = letter.original { add("timestamp", "\(original.timestamp)") }
             if copies, copy == nil { add("copy.error", omission ?? "The source topic no longer has the record.") }
             try builder.append(key: copy?.key, value: copy?.value, timestamp: now, headers: headers)

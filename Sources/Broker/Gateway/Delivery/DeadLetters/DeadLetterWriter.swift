@@ -76,9 +76,12 @@ final class DeadLetterWriter {
     private func compose(
         _ offsets: [Int64], for topic: TopicRecord, isBegun: Bool, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void
     ) {
-        let state = leader.state
+        let (state, metadata) = (leader.state, targets.cluster.metadata)
+        // The name may already belong to a new topic.
+        guard let source = metadata.topics[leader.partition.topic], metadata.partition(source.name, leader.partition.index)?.group == leader.id
+        else { return fail("this node has no current metadata of the records' topic") }
         var batch = DeadLetterBatch(
-            group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index,
+            group: leader.group.text, topic: source.name, topicID: source.id, partition: leader.partition.index,
             copies: leader.settings.copiesDeadLetters, policy: targets.cluster.policy(of: topic).records,
             letters: offsets.compactMap { offset in state.status(at: offset).map { .init(offset: offset, status: $0) } })
         guard batch.copies else { return then(self, batch) }

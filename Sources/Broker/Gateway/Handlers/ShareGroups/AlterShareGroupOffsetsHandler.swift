@@ -87,13 +87,15 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         guard message.topics.isEmpty, message.redrives.reduce(0, { $0 + $1.offsets.count }) <= Self.redrivenMax else {
             return request.respond(Self.failure(.invalidRequest, "A redrive has no Topics, and at most \(Self.redrivenMax) offsets."))
         }
-        let access = accessControl.access(of: request)
+        let (access, metadata) = (accessControl.access(of: request), cluster.metadata)
         var (response, calls, places) = (Response(), [ShareStateRequest](), [Int]())
         for asked in message.redrives {
             var entry = Response.Redrive.with { ($0.topic, $0.partitionIndex) = (asked.topic, asked.partitionIndex) }
             if !access.allows(.read, on: .topic, asked.topic) {
                 entry.errorCode = .topicAuthorizationFailed
-            } else if let record = cluster.metadata.partition(asked.topic, asked.partitionIndex) {
+            } else if Self.isMeant(metadata.topics[asked.topic], by: asked.topicId),
+                let record = metadata.partition(asked.topic, asked.partitionIndex)
+            {
                 let operation = ShareStateOperation.redrive(
                     offsets: asked.offsets, isDryRun: message.redriveDryRun, isForced: message.redriveForced)
                 calls.append(ShareStateRequest(group: message.groupId, partition: record.group, operation: operation))
@@ -112,6 +114,13 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             }
             request.respond(response)
         }
+    }
+
+    /// Whether a topic has the records of the topic with this id. A restored topic has a new id, but the records of its origin.
+    /// - Parameter id: zero for a dead letter of release 0.4.0, which has only the topic's name.
+    private static func isMeant(_ topic: TopicRecord?, by id: KafkaUUID) -> Bool {
+        guard let topic else { return false }
+        return id.isZero || id == topic.id || ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))?.topicID == "\(id)"
     }
 
     private static func result(
