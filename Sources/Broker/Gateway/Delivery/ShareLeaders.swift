@@ -114,7 +114,16 @@ package final class ShareLeaders: CorePart {
     }
 
     /// In no order.
-    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map(\.report) }
+    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map { report(of: $0) } }
+
+    private func report(of leader: SharePartitionLeader) -> SharePartitionReport {
+        let (figures, oldest) = leader.describe(from: 0, rangesMax: 0, maySearch: false)
+        let now = runtime.environment.clock.wallTime.milliseconds
+        return SharePartitionReport(
+            group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
+            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
+            deleted: leader.deletions.total, bytes: leader.chargedBytes)
+    }
 }
 
 /// The metrics of one share group in one partition.
@@ -130,4 +139,9 @@ package struct SharePartitionReport: Sendable {
     /// The unfinished records that retention or DeleteRecords has removed in that time.
     package var deleted: Int64
     package var bytes: Int
+}
+
+extension RecordTimeLookup {
+    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
+    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
 }

@@ -31,7 +31,6 @@ final class SharePartitionLeader {
 
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
-    private lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
     private var windows = WindowCache()
     private var waiters = Deque<Waiter>()
     /// The waiters that have not been told yet that there is nothing for them.
@@ -39,17 +38,22 @@ final class SharePartitionLeader {
     private var purgeAt = 64
     private var settingsVersion: UInt64
     private var isScheduled = false
-    /// Whether local records, or the start offset, are being looked up.
+    /// Whether records, or the start offset, are being looked up.
     private var isReading = false
-    private var archivedRead = ArchivedRead.idle
+    /// While a read from tiered storage is slow or has failed, the records there are skipped, so that local ones do not wait.
+    private var postponed: (below: Int64, until: Instant)?
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
-    private var chargedBytes = 0
+    private(set) var chargedBytes = 0
+    private(set) lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
     private var confirmations: [UInt64: (Bool) -> Void] = [:]
     private var lastConfirmation: UInt64 = 0
 
     private static let changesPerEntry = 10000
+    /// How long local records wait for a first delivery from tiered storage, so that a healthy archive keeps a backlog in order.
+    private static let archivePatience: Duration = .seconds(2)
+    private static let archiveErrorPause: Duration = .seconds(5)
     private static let retryPause: Duration = .milliseconds(50)
     /// A group may use this much while the budget is tight.
     private static let littleBytes = 64 << 10
@@ -169,12 +173,12 @@ final class SharePartitionLeader {
 
     private func run() {
         isScheduled = false
-        archivedRead.advance(to: host.runtime.now)
+        if let until = postponed?.until, until <= host.runtime.now { postponed = nil }
         refreshSettings()
         dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
         while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
         if !waiters.isEmpty { if state.hasStarted { serveWaiters() } else { chooseStart() } }
-        if !isReading, !archivedRead.isAwaited, !isScheduled {
+        if !isReading, !isScheduled {
             let told = newcomers
             newcomers = []
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
@@ -192,7 +196,7 @@ final class SharePartitionLeader {
         host.budget.add(bytes - chargedBytes)
         chargedBytes = bytes
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
-        if let next = Instant.earliest(deadLetters.nextAttempt, archivedRead.deadline) { wake(at: next) }
+        if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
     }
 
     private func wake(at deadline: Instant) {
@@ -327,10 +331,9 @@ final class SharePartitionLeader {
     }
 
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
-        guard !isReading, !archivedRead.isAwaited, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
-        let start = archivedRead == .idle ? 0 : partition.localStart
-        if let offset = dispatcher.firstReady(from: start), offset < end, !windows.has(offset) { return (offset, false) }
-        guard let offset = dispatcher.firstUnkeyed, offset >= start, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
+        guard !isReading, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
+        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < end, !windows.has(offset) { return (offset, false) }
+        guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
             return nil
         }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
@@ -341,23 +344,33 @@ final class SharePartitionLeader {
     }
 
     private func read(from offset: Int64, withKeys: Bool) {
-        let isArchived = offset < partition.localStart
-        if isArchived { archivedRead = .begun(isRetry: offset < state.end, at: host.runtime.now) } else { isReading = true }
+        isReading = true
         let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
         let committedOnly = settings.committedOnly
         let isSmall = isLoneRetry || host.budget.isTight
-        var hasReturned = false
+        // Keys must be read in order, so their reads are never skipped.
+        let mayPostpone = !withKeys && offset < partition.localStart
+        var (hasReturned, isInBackground) = (false, false)
+        var patience: Timers.ID?
+        if mayPostpone {
+            patience = host.runtime.setTimer(at: host.runtime.now + (offset < state.end ? .zero : Self.archivePatience)) { [weak self] in
+                guard let self, !isStopped else { return }
+                (isInBackground, isReading, postponed) = (true, false, (partition.localStart, .distantFuture))
+                schedule()
+            }
+        }
         defer { hasReturned = true }
         reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys) { [weak self] result in
             guard let self, !isStopped else { return }
-            if isArchived { archivedRead = .idle } else { isReading = false }
+            if let patience { host.runtime.cancelTimer(patience) }
+            if isInBackground { postponed = nil } else { isReading = false }
             switch result {
             case .success(let (window, keys)) where committedOnly == settings.committedOnly:
                 windows.insert(window, at: host.runtime.now)
                 if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
             case .success, .failure(.offsetOutOfRange): break
             case .failure(let error):
-                if isArchived { archivedRead = .failed(at: host.runtime.now) }
+                if mayPostpone { postponed = (partition.localStart, host.runtime.now + Self.archiveErrorPause) }
                 failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
             }
             if hasReturned { schedule() }
@@ -376,18 +389,4 @@ final class SharePartitionLeader {
         (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
         return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
     }
-
-    var report: SharePartitionReport {
-        let (figures, oldest) = describe(from: 0, rangesMax: 0, maySearch: false)
-        let now = host.runtime.environment.clock.wallTime.milliseconds
-        return SharePartitionReport(
-            group: group.text, topic: partition.topic, partition: partition.index, figures: figures,
-            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: dispatcher.tally, deleted: deletions.total,
-            bytes: chargedBytes)
-    }
-}
-
-extension RecordTimeLookup {
-    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
-    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
 }

@@ -91,7 +91,9 @@ final class DeadLetterWriter {
                 let cause = error == .overloaded ? "they are still being downloaded" : "\(error.cause)"
                 let (reason, localStart) = ("the failed records cannot be read: \(cause)", writer.leader.partition.localStart)
                 let local = writer.leader.state.archivingOffsets(from: localStart, max: Self.lettersMax)
-                guard !isBegun, offsets.first ?? .max < localStart, !local.isEmpty else { return writer.fail(reason, remedy: Self.sourceRemedy) }
+                guard !isBegun, offsets.first ?? .max < localStart, !local.isEmpty else {
+                    return writer.fail(reason, remedy: Self.sourceRemedy)
+                }
                 writer.noteTrouble(reason, remedy: Self.sourceRemedy)
                 writer.skipsArchive = true
                 writer.compose(local, for: topic, isBegun: false, then: then)
