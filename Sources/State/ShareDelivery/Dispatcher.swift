@@ -183,11 +183,11 @@ package struct Dispatcher {
             tally.failed += Int64(offsets.count)
             for offset in offsets { reconsider(offset..<offset + 1, state, at: time) }
         case .trim(let floor):
-            retries.remove(below: floor)
             unkeyed.remove(0..<floor)
             for offset in keys.offsets(below: floor) where state.status(at: offset) == nil && locks[offset] == nil {
                 unblock(after: offset, state, at: time)
             }
+            retries.remove(below: floor)
         case .create, .reset, .delete, .forgetFailures, .beginDeadLetters: break
         }
     }

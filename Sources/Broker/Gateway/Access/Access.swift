@@ -128,7 +128,8 @@ package final class AccessControl {
         let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
         func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
             if rights.allow(operation, on: type, name) { return true }
-            let refusal = Refusal(principal: Name(owner.principal), address: owner.address, operation: operation, type: type, name: Name(name))
+            let refusal = Refusal(
+                principal: Name(owner.principal), address: owner.address, operation: operation, type: type, name: Name(name))
             return !refusals.note(refusal, in: localNode.environment)
         }
         guard allows(operation, on: .topic, topic) else { return false }

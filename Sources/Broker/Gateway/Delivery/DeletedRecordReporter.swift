@@ -28,7 +28,8 @@ final class DeletedRecordReporter {
         let count = counter.committed(action)
         guard count > 0 else { return }
         let (name, logStart) = (leader.name, leader.partition.offsets.lowerBound)
-        runtime.environment.log(.warning, "retention or DeleteRecords has removed \(count) unfinished records of \(name), below offset \(logStart)")
+        runtime.environment.log(
+            .warning, "retention or DeleteRecords has removed \(count) unfinished records of \(name), below offset \(logStart)")
         endProblem()
         let problem = NodeProblem(
             .unfinishedRecordsDeleted, "retention or DeleteRecords has removed \(total) unfinished records of \(name)",

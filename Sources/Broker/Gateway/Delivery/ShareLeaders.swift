@@ -2,6 +2,7 @@ import ClusterMetadata
 package import Environment
 import KafkaProtocol
 package import PeerCalls
+import RecordLog
 import Replication
 package import ShareDelivery
 import Storage

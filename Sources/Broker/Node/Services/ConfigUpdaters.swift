@@ -52,11 +52,11 @@ extension PartitionSettings {
                 PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
             },
             place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
-        expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
         if let mirror = image.mirrors[topic.id] { (isLinked, copyEpochMin) = (true, mirror.epochMin) }
         if let mirror = image.mirrors[topic.id], mirror.phase.followsSource || mirror.phase.isPromoted {
             mirroredSince = mirror.mirroredSince
         }
+        expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
         guard let origin = settings.archiveOrigin else { return }
         if let folder = origin.topicName { (place.topic, newName) = (folder, topic.name) }
         objects = origin.isReadOnly ? .borrowed : .adopted

@@ -134,7 +134,9 @@ package struct ShareGroupAdmin: Sendable {
         _ offsets: [Int64], of place: TopicPartition, topicID: KafkaUUID, isDryRun: Bool, isForced: Bool
     ) async throws(KafkaClientError) -> [Redriven] {
         var request = AlterShareGroupOffsetsRequest.with { ($0.groupId, $0.redriveDryRun, $0.redriveForced) = (group, isDryRun, isForced) }
-        request.redrives = [.with { ($0.topic, $0.topicId, $0.partitionIndex, $0.offsets) = (place.topic, topicID, place.partition, offsets) }]
+        request.redrives = [
+            .with { ($0.topic, $0.topicId, $0.partitionIndex, $0.offsets) = (place.topic, topicID, place.partition, offsets) }
+        ]
         let response = try await send(request) { response in
             // Other servers ignore the redrive, and take the request for a reset of no partitions.
             guard let code = response.redrives.first?.errorCode else {

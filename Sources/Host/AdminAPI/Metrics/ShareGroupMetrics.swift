@@ -16,7 +16,8 @@ enum ShareGroupMetrics {
         help: "Records that are acquired, are waiting for a retry, or are archiving (their dead letters are not written yet).")
     private static let events = Metric(
         .counter, "martlet_share_group_events_total", "group", "topic", "partition", "event",
-        help: "Records delivered, accepted, released, abandoned (a lock or session ended), failed or deleted unfinished, under this leader.")
+        help: "Records delivered, accepted, released, abandoned (a lock or session ended), failed or deleted unfinished, under this leader."
+    )
     private static let memory = Metric(
         .gauge, "martlet_share_group_memory_bytes", "group", "topic", "partition", help: "Memory of the delivery state on the leader.")
 

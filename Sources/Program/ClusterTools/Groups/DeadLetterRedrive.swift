@@ -166,7 +166,8 @@ package final class DeadLetterRedrive {
         -> Int
     {
         let (admin, rate) = (ShareGroupAdmin(client, group: group), options.executes ? options.rate : nil)
-        var outcomes = try await admin.redrive(letters.map(\.offset), of: origin.place, topicID: origin.topicID, isDryRun: true, isForced: options.isForced)
+        var outcomes = try await admin.redrive(
+            letters.map(\.offset), of: origin.place, topicID: origin.topicID, isDryRun: true, isForced: options.isForced)
         func copy(_ index: Int) -> ProducerRecord? { outcomes[index] == .expired ? self.copy(of: letters[index].record) : nil }
         let due = outcomes.indices.filter { outcomes[$0] == .redriven || copy($0) != nil }
         let allowed = min(left, rate.map { max(1, $0 / 10) } ?? .max)
@@ -175,7 +176,8 @@ package final class DeadLetterRedrive {
             try await Task.sleep(until: nextChunkAt)
             if let rate { nextChunkAt = .now + .seconds(min(due.count, allowed)) / rate }
             let offsets = letters.prefix(outcomes.count).map(\.offset)
-            outcomes = try await admin.redrive(offsets, of: origin.place, topicID: origin.topicID, isDryRun: false, isForced: options.isForced)
+            outcomes = try await admin.redrive(
+                offsets, of: origin.place, topicID: origin.topicID, isDryRun: false, isForced: options.isForced)
         }
         let copies = outcomes.indices.compactMap(copy)
         tally.redriven += outcomes.count { $0 == .redriven }

@@ -23,13 +23,17 @@ package struct DeadLetterOwner: Equatable, Sendable, CustomStringConvertible {
     package var description: String { address.isEmpty ? principal : "\(principal) at \(address)" }
 
     /// Sets the owner in a resource's new settings, if it is a group.
-    static func assign(in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel) {
+    static func assign(
+        in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
+    ) {
         guard case .group = alteration.resource else { return }
         new[ShareDeliveryConfigs.deadLetterOwner.name] = setting(after: alteration, from: old, to: new, at: level)
     }
 
     /// A client that changes the topic, turns copies on or deletes the owner becomes the owner. Other changes keep the owner.
-    private static func setting(after alteration: ConfigAlteration, from old: [String: String], to new: [String: String], at level: FeatureLevel)
+    private static func setting(
+        after alteration: ConfigAlteration, from old: [String: String], to new: [String: String], at level: FeatureLevel
+    )
         -> String?
     {
         let (topic, copy) = (ShareDeliveryConfigs.deadLetterTopic, ShareDeliveryConfigs.deadLetterCopyEnable)

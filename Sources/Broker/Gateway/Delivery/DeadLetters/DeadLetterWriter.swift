@@ -78,7 +78,8 @@ final class DeadLetterWriter {
     ) {
         let (state, metadata) = (leader.state, targets.cluster.metadata)
         // The name may already belong to a new topic.
-        guard let source = metadata.topics[leader.partition.topic], metadata.partition(source.name, leader.partition.index)?.group == leader.id
+        guard let source = metadata.topics[leader.partition.topic],
+            metadata.partition(source.name, leader.partition.index)?.group == leader.id
         else { return fail("this node has no current metadata of the records' topic") }
         var batch = DeadLetterBatch(
             group: leader.group.text, topic: source.name, topicID: source.id, partition: leader.partition.index,
