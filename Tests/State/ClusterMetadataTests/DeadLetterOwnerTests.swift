@@ -7,7 +7,8 @@ import Testing
     private let topic = ShareDeliveryConfigs.deadLetterTopic.name
     private let copy = ShareDeliveryConfigs.deadLetterCopyEnable.name
     private let owner = ShareDeliveryConfigs.deadLetterOwner.name
-    private let (admin, alice) = ("User:admin at 10.0.0.1", "User:alice at 10.0.0.2")
+    private let admin = "User:admin at 10.0.0.1"
+    private let alice = "User:alice at 10.0.0.2"
 
     /// The owner after alice has changed one of the settings that the administrator made.
     private func ownerAfter(

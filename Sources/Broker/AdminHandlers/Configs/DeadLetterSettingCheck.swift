@@ -16,10 +16,8 @@ struct DeadLetterSettingCheck {
     func attributed(_ alteration: ConfigAlteration) -> ConfigAlteration {
         guard case .group(let group) = alteration.resource else { return alteration }
         var result = alteration
-        let (request, current) = (access.request, access.metadata.groupConfigs[group] ?? [:])
-        if localNode.authorization != nil {
-            result.client = DeadLetterOwner(principal: "\(request.context.principal)", address: request.connection.address)
-        }
+        result.client = access.asDeadLetterOwner
+        let current = access.metadata.groupConfigs[group] ?? [:]
         // A tool that sends back what it has read must not keep the owner for a new topic.
         let mayNameOwner = access.shows(.cluster, ResourceType.clusterName, for: .alter)
         result.operations.removeAll { $0.name == Self.owner && $0.verb != .delete && (!mayNameOwner || $0.value == current[Self.owner]) }

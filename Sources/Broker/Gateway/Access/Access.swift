@@ -17,6 +17,11 @@ package struct Access {
     /// The newest published metadata.
     package var metadata: MetadataImage { control.cluster.metadata }
 
+    /// The client, for checking its permissions later; nil if authorization is disabled.
+    package var asDeadLetterOwner: DeadLetterOwner? {
+        control.isEnabled ? DeadLetterOwner(principal: "\(request.connection.principal)", address: request.connection.address) : nil
+    }
+
     /// Whether the operation is allowed. A denial is recorded for the operator.
     package func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
         if rights.areAll { return true }
