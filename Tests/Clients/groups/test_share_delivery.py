@@ -119,3 +119,20 @@ def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: C
         until("the small record arrives", lambda: worker.poll(1))
         assert time.monotonic() - began >= 1.9
         until("the first record is accepted", lambda: total([node], "events_total", "accepted") >= 1)
+
+
+def test_deleted_unfinished_records_are_reported_and_the_rest_arrives_below_the_minimum_bytes(new_node: Callable[..., Node]) -> None:
+    node = new_node({})
+    name = new_queue(node)
+    node.martlet("groups", "reset-offsets", name, "--share", "--topic", name, "--to-earliest", "--execute")
+    node.martlet("produce", name, stdin="a\nb\nc\n")
+    node.martlet("topics", "delete-records", name, "--before-offset", "2", "--execute")
+    with ShareConsumer({"bootstrap.servers": node.address, "group.id": name, "fetch.min.bytes": 100_000}) as worker:
+        worker.subscribe([name])
+        assert [record.value() for record in until("the last record arrives", lambda: worker.poll(1))] == [b"c"]
+    until("the deleted records are counted", lambda: total([node], "events_total", "deleted") == 2)
+    assert node.says("has removed 2 unfinished records")
+    assert "[unfinished_records_deleted]" in node.martlet("cluster", "status")
+    until("the worker has left", lambda: "Empty" in node.martlet("groups", "describe", name), pause=0.2)
+    node.martlet("groups", "delete", name)
+    until("the warning has ended", lambda: "all is well" in node.martlet("cluster", "status"), pause=0.2)
