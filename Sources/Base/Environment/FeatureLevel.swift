@@ -88,4 +88,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let recoveryNotices = FeatureLevel(15)
     /// Recovery points have the delivery state of share groups, and a restore returns it.
     public static let archivedDeliveries = FeatureLevel(15)
+    /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
+    public static let deadLetterOwners = FeatureLevel(15)
 }

@@ -187,6 +187,7 @@ package struct Dispatcher {
             for offset in keys.offsets(below: floor) where state.status(at: offset) == nil && locks[offset] == nil {
                 unblock(after: offset, state, at: time)
             }
+            retries.remove(below: floor)
         case .create, .reset, .delete, .forgetFailures, .beginDeadLetters: break
         }
     }

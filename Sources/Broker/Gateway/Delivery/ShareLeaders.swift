@@ -2,6 +2,7 @@ import ClusterMetadata
 package import Environment
 import KafkaProtocol
 package import PeerCalls
+import RecordLog
 import Replication
 package import ShareDelivery
 import Storage
@@ -101,6 +102,11 @@ package final class ShareLeaders: CorePart {
 
     // MARK: - Reports
 
+    /// Has the partition's groups report the unfinished records that its log has lost. Call it regularly.
+    package func noticeDeletedRecords(in partition: RaftGroupID) {
+        for leader in (byPartition[partition] ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.noticeDeletedRecords() }
+    }
+
     /// nil unless this core leads all the partitions.
     package func states(in partitions: [RaftGroupID]) -> [(start: ShareStart, state: DeliveryState)]? {
         var starts: [(start: ShareStart, state: DeliveryState)] = []
@@ -115,7 +121,16 @@ package final class ShareLeaders: CorePart {
     }
 
     /// In no order.
-    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map(\.report) }
+    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map { report(of: $0) } }
+
+    private func report(of leader: SharePartitionLeader) -> SharePartitionReport {
+        let (figures, oldest) = leader.describe(from: 0, rangesMax: 0, maySearch: false)
+        let now = runtime.environment.clock.wallTime.milliseconds
+        return SharePartitionReport(
+            group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
+            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
+            deleted: leader.deletions.total, bytes: leader.chargedBytes)
+    }
 }
 
 /// The metrics of one share group in one partition.
@@ -128,5 +143,12 @@ package struct SharePartitionReport: Sendable {
     package var oldestAge: Duration?
     /// Since this node became the leader.
     package var tally: DeliveryTally
+    /// The unfinished records that retention or DeleteRecords has removed in that time.
+    package var deleted: Int64
     package var bytes: Int
+}
+
+extension RecordTimeLookup {
+    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
+    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
 }

@@ -40,16 +40,19 @@ final class SharePartitionLeader {
     private var isScheduled = false
     /// Whether records, or the start offset, are being looked up.
     private var isReading = false
-    /// Retries that must come from tiered storage are not read for a while, so that newer records do not wait for them.
+    /// While a read from tiered storage is slow or has failed, the records there are skipped, so that local ones do not wait.
     private var postponed: (below: Int64, until: Instant)?
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
-    private var chargedBytes = 0
+    private(set) var chargedBytes = 0
+    private(set) lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
     private var confirmations: [UInt64: (Bool) -> Void] = [:]
     private var lastConfirmation: UInt64 = 0
 
     private static let changesPerEntry = 10000
+    /// How long local records wait for a first delivery from tiered storage, so that a healthy archive keeps a backlog in order.
+    private static let archivePatience: Duration = .seconds(2)
     private static let archiveErrorPause: Duration = .seconds(5)
     private static let retryPause: Duration = .milliseconds(50)
     /// A group may use this much while the budget is tight.
@@ -82,6 +85,7 @@ final class SharePartitionLeader {
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         host.budget.add(-chargedBytes)
         deadLetters.noteSuccess()
+        deletions.endProblem()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
@@ -136,6 +140,12 @@ final class SharePartitionLeader {
         if !waiters.isEmpty { schedule() }
     }
 
+    /// For a fetch that has not added its claim yet.
+    func prepareToDeliver() {
+        refreshSettings()
+        if !state.hasStarted { chooseStart() }
+    }
+
     func release(session: UInt64) {
         refreshSettings()
         dispatcher.release(session: session, at: time)
@@ -148,6 +158,7 @@ final class SharePartitionLeader {
         do throws(StorageError) {
             try partition.propose(DeliveryCommand(group: group, epoch: epoch, action: action)) { [weak self] isCommitted in
                 guard isCommitted, let self, !isStopped else { return done(false) }
+                deletions.committed(action)
                 dispatcher.committed(action, state, at: time)
                 schedule()
                 done(true)
@@ -218,6 +229,7 @@ final class SharePartitionLeader {
             let trim = state.neededTrim(
                 logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
         else { return }
+        deletions.proposed(trim)
         isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
     }
 
@@ -335,22 +347,30 @@ final class SharePartitionLeader {
         isReading = true
         let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
         let committedOnly = settings.committedOnly
-        let archivedEnd = min(state.end, partition.localStart)
-        let (mayPostpone, isSmall) = (!withKeys && offset < archivedEnd, isLoneRetry || host.budget.isTight)
-        var hasReturned = false
+        let isSmall = isLoneRetry || host.budget.isTight
+        // Keys must be read in order, so their reads are never skipped.
+        let mayPostpone = !withKeys && offset < partition.localStart
+        var (hasReturned, isInBackground) = (false, false)
+        var patience: Timers.ID?
+        if mayPostpone {
+            patience = host.runtime.setTimer(at: host.runtime.now + (offset < state.end ? .zero : Self.archivePatience)) { [weak self] in
+                guard let self, !isStopped else { return }
+                (isInBackground, isReading, postponed) = (true, false, (partition.localStart, .distantFuture))
+                schedule()
+            }
+        }
         defer { hasReturned = true }
-        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys, waitsForArchive: !mayPostpone) {
-            [weak self] result in
+        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys) { [weak self] result in
             guard let self, !isStopped else { return }
-            isReading = false
+            if let patience { host.runtime.cancelTimer(patience) }
+            if isInBackground { postponed = nil } else { isReading = false }
             switch result {
             case .success(let (window, keys)) where committedOnly == settings.committedOnly:
                 windows.insert(window, at: host.runtime.now)
                 if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
             case .success, .failure(.offsetOutOfRange): break
-            case .failure(.overloaded) where mayPostpone: postponed = (archivedEnd, host.runtime.now + Self.retryPause)
             case .failure(let error):
-                if mayPostpone { postponed = (archivedEnd, host.runtime.now + Self.archiveErrorPause) }
+                if mayPostpone { postponed = (partition.localStart, host.runtime.now + Self.archiveErrorPause) }
                 failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
             }
             if hasReturned { schedule() }
@@ -359,25 +379,14 @@ final class SharePartitionLeader {
 
     // MARK: - Reports
 
+    /// An idle group has no other event when its log's start moves.
+    func noticeDeletedRecords() { if state.hasStarted, max(state.startOffset, state.floor) < partition.offsets.lowerBound { schedule() } }
+
     /// The result lacks the oldest timestamp, which `oldest` looks up.
     func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {
-        // An idle group learns here that retention has deleted its records.
-        if state.rangeCount > 0, state.startOffset < partition.offsets.lowerBound { schedule() }
+        noticeDeletedRecords()
         var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
         (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
         return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
     }
-
-    var report: SharePartitionReport {
-        let (figures, oldest) = describe(from: 0, rangesMax: 0, maySearch: false)
-        let now = host.runtime.environment.clock.wallTime.milliseconds
-        return SharePartitionReport(
-            group: group.text, topic: partition.topic, partition: partition.index, figures: figures,
-            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: dispatcher.tally, bytes: chargedBytes)
-    }
-}
-
-extension RecordTimeLookup {
-    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
-    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
 }

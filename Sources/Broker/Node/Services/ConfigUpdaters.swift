@@ -56,6 +56,7 @@ extension PartitionSettings {
         if let mirror = image.mirrors[topic.id], mirror.phase.followsSource || mirror.phase.isPromoted {
             mirroredSince = mirror.mirroredSince
         }
+        expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
         guard let origin = settings.archiveOrigin else { return }
         if let folder = origin.topicName { (place.topic, newName) = (folder, topic.name) }
         objects = origin.isReadOnly ? .borrowed : .adopted

@@ -1,0 +1,69 @@
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Node
+import ShareDelivery
+import Storage
+import Synchronization
+import Testing
+
+@testable import Simulator
+
+@Suite struct ShareFetchScenarioTests {
+    private func report(in cluster: ScriptedCluster) -> SharePartitionReport? { cluster.core(1)?.gateway.shareLeaders.reports.first }
+
+    @Test(arguments: [false, true]) func aFetchWaitsForItsMinimumBytesWithoutLocks(isForwarded: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: isForwarded ? 3 : 1) { $0.hasSingleAddress = isForwarded }
+        try cluster.createQueue(records: 1)
+        try cluster.run(for: .seconds(1))
+        let worker = try ScriptedWorker(cluster, on: isForwarded ? 2 : 1)
+        let pending = worker.beginFetch(waitMilliseconds: 30000, minBytes: 1000)
+        try cluster.run(for: .milliseconds(500))
+        try #require(pending.result == nil)
+        #expect(report(in: cluster)?.figures.acquired == 0)
+        _ = try cluster.append(.record(bytes: 1000), on: 1).get()
+        try cluster.run(for: .milliseconds(500))
+        #expect(pending.result?.offsets == [0, 1])
+
+        _ = try cluster.append(.record(), on: 1).get()
+        #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
+    }
+
+    @Test func aWorkerThatDisconnectsDuringAFetchGivesItsRecordsBackWithoutADelivery() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        cluster.world.network.closesInOrder.store(true, ordering: .relaxed)
+        try cluster.createQueue(records: 2)
+        let (leaving, staying) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        leaving.link.introduce(as: "apache-kafka-java", version: "4.3.0", cluster.world)
+        leaving.link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(200))
+        // The leader hands records over only when a follower has confirmed that it leads.
+        for follower in [1, 2] { cluster.world.network.clog(from: follower, to: 0, for: 40_000_000) }
+        _ = leaving.beginFetch()
+        try cluster.run(until: "the fetch has acquired the records") { report(in: cluster)?.figures.acquired == 2 }
+        leaving.link.hangUp(cluster.world)
+        try cluster.run(until: "the locks have ended") { report(in: cluster)?.figures.acquired == 0 }
+        #expect(report(in: cluster)?.tally.delivered == 2)
+        #expect(report(in: cluster)?.tally.abandoned == 0)
+
+        let response = try staying.finish(staying.beginFetch())
+        #expect(response.offsets == [0, 1])
+        #expect(response.topics.flatMap(\.partitions).flatMap(\.acquiredRecords).allSatisfy { $0.deliveryCount == 1 })
+    }
+
+    @Test func aBacklogThatCannotBeDownloadedDoesNotStopLocalRecords() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
+        _ = try cluster.share(.initialize(epoch: 1, startOffset: 4))
+        try cluster.dropLocalCopies()
+        cluster.store.intercept { _ in .unavailable("it is down") }
+        try cluster.appendRecords(1)
+        let worker = try ScriptedWorker(cluster)
+        let offsets = try (0..<10).flatMap { _ in try worker.fetch() }
+        try #require(offsets == [5])
+        try worker.acknowledge([5], .accept)
+        cluster.store.intercept(nil)
+        try cluster.run(for: .seconds(10))
+        #expect(try worker.fetch() + worker.fetch() == [4])
+    }
+}
