@@ -11,6 +11,8 @@ package struct Dispatcher {
         var holder: LockHolder
         var deadline: Instant
         var deliveryCount: Int16
+        /// The record was alone in its fetch, because it may fail. The delivery limit can be lowered while others are locked.
+        var isAlone: Bool
     }
 
     /// The effects of valid acknowledgements. None takes place before ``confirm(_:_:at:)``.
@@ -235,13 +237,14 @@ package struct Dispatcher {
             guard let status = stored.value else { violated("a ready record must be unfinished") }
             var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, freeLocks(for: holder))
             if allowance.isStrict { count = min(count, Int64(allowance.records)) }
-            let portion = portion(of: count, status)
+            let isLast = Int(status.deliveryCount) + 1 >= rules.deliveryCountLimit
+            let portion = isLast ? 1 : portion(of: count, status)
             if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
             guard count > 0 else { break }
 
             let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
             ready.remove(offsets)
-            setLock(offsets, holder, deliveryCount, at: time)
+            setLock(offsets, Lock(holder: holder, deadline: time.instant, deliveryCount: deliveryCount, isAlone: isLast), at: time)
             if let last = taken.ranges.last, last.offsets.upperBound == offsets.lowerBound, last.deliveryCount == deliveryCount,
                 last.offsets.length < allowance.rangeSize
             {
@@ -250,26 +253,25 @@ package struct Dispatcher {
                 taken.ranges.append((offsets, deliveryCount))
             }
             tally.delivered += count
-            (allowance.records, allowance.hasAcquired, next) = (
-                portion == nil ? allowance.records - Int(count) : 0, true, offsets.upperBound
-            )
+            allowance.take(Int(count), isExclusive: portion != nil)
+            next = offsets.upperBound
             if portion != nil { break }
         }
         return next > batch.lowerBound
     }
 
-    /// How many of these records a fetch gets, with no others, because one of them may crash its worker; nil if they are not suspect.
+    /// How many of these records a fetch gets, with no others, because one of them may fail the rest; nil if they are not suspect.
     private func portion(of count: Int64, _ status: RecordStatus) -> Int64? {
-        let (deliveries, threshold) = (Int(status.deliveryCount), max(2, (rules.deliveryCountLimit + 1) / 2))
-        guard status.phase == .abandoned, deliveries >= threshold else { return nil }
-        return deliveries + 1 >= rules.deliveryCountLimit ? 1 : max(1, count / 2)
+        status.deliveryCount >= max(2, (rules.deliveryCountLimit + 1) / 2) ? max(1, count / 2) : nil
     }
 
-    private mutating func setLock(_ offsets: Range<Int64>, _ holder: LockHolder, _ deliveryCount: Int16, at time: DeliveryTime) {
-        let deadline = time.instant + rules.lockDuration
-        locks.set(offsets, to: Lock(holder: holder, deadline: deadline, deliveryCount: deliveryCount))
-        lockCounts[holder.session, default: 0] += offsets.length
-        nextExpiry = Instant.earliest(nextExpiry, deadline)
+    /// Gives the lock a new deadline.
+    private mutating func setLock(_ offsets: Range<Int64>, _ lock: Lock, at time: DeliveryTime) {
+        var lock = lock
+        lock.deadline = time.instant + rules.lockDuration
+        locks.set(offsets, to: lock)
+        lockCounts[lock.holder.session, default: 0] += offsets.length
+        nextExpiry = Instant.earliest(nextExpiry, lock.deadline)
     }
 
     private mutating func unlock(_ offsets: Range<Int64>, of holder: LockHolder) {
@@ -323,7 +325,7 @@ package struct Dispatcher {
         for (offsets, lock, kind) in plan.held {
             unlock(offsets, of: lock.holder)
             switch kind {
-            case .renew: setLock(offsets, lock.holder, lock.deliveryCount, at: time)
+            case .renew: setLock(offsets, lock, at: time)
             case .undelivered: reconsider(offsets, state, at: time)
             case .accept: tally.accepted += offsets.length
             case .release: tally.released += offsets.length
@@ -353,7 +355,7 @@ package struct Dispatcher {
 
     /// - Parameter jitter: nil for no back-off.
     private func retry(_ phase: RecordStatus.Phase, of lock: Lock, jitter: Double?, at time: DeliveryTime) -> RecordStatus {
-        guard lock.deliveryCount < rules.deliveryCountLimit else { return failure(.exhausted, of: lock) }
+        if lock.isAlone, lock.deliveryCount >= rules.deliveryCountLimit { return failure(.exhausted, of: lock) }
         let wait = jitter.map { rules.wait(afterDelivery: lock.deliveryCount, jitter: $0) } ?? 0
         // The wall clock is rounded down.
         return RecordStatus(due: wait > 0 ? time.milliseconds + wait + 1 : 0, deliveryCount: lock.deliveryCount, phase: phase)

@@ -60,13 +60,34 @@ package struct FetchAllowance: Sendable {
     /// The size from which an acquired range is not extended by a further batch.
     package var rangeSize: Int
     /// The first batch is sent even if it exceeds `bytes`.
-    package var hasAcquired = false
+    package var hasAcquired: Bool { acquiredCount > 0 }
+    private(set) var acquiredCount = 0
+    /// The fetch has suspect records, and gets no others.
+    private var isExclusive = false
 
     package init(records: Int, bytes: Int, isStrict: Bool = false, rangeSize: Int = .max) {
         (self.records, self.bytes, self.isStrict, self.rangeSize) = (records, bytes, isStrict, rangeSize)
     }
 
     package var isUsedUp: Bool { records <= 0 || hasAcquired && bytes <= 0 }
+
+    /// Charges records that another node has acquired.
+    /// - Parameter isAlone: they must not share a response with others.
+    /// - Returns: how many of them the fetch may keep.
+    package mutating func charge(records count: Int, bytes size: Int, isAlone: Bool) -> Int {
+        let fits = !hasAcquired || size <= bytes && !isAlone && !isExclusive
+        let kept = isStrict ? min(count, records) : count
+        guard fits, kept > 0 else { return 0 }
+        take(kept, isExclusive: isAlone)
+        bytes -= size
+        return kept
+    }
+
+    mutating func take(_ count: Int, isExclusive: Bool) {
+        acquiredCount += count
+        records = isExclusive ? 0 : records - count
+        self.isExclusive = isExclusive
+    }
 }
 
 /// The records that one fetch has acquired in one partition.

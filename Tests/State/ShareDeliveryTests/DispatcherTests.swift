@@ -76,6 +76,33 @@ import Testing
         #expect(queue.description.failed == 1)
     }
 
+    @Test(arguments: [2, 3, 5]) func aWorkerThatReleasesWholePollsLosesOnlyTheBadRecord(limit: Int) throws {
+        let queue = TestQueue(records: 40, batchSize: 40) { $0.deliveryCountLimit = limit }
+        for _ in 0..<100 {
+            let offsets = try queue.fetch()
+            try queue.acknowledge(offsets, offsets.contains(13) ? .release : .accept)
+        }
+        #expect(queue.dispatcher.tally.accepted == 39)
+        #expect(queue.state.failed.runs.map(\.range) == [13..<14])
+    }
+
+    @Test func aLoweredDeliveryLimitFailsNoRecordThatWasDeliveredWithOthers() throws {
+        let queue = TestQueue(records: 2)
+        try queue.acknowledge(queue.fetch(), .release)
+        try queue.fetch()
+        queue.configure { $0.deliveryCountLimit = 2 }
+        try queue.acknowledge([0, 1], .release)
+        #expect(try queue.fetch() == [0])
+        try queue.acknowledge([0], .release)
+        #expect(queue.description.failed == 1 && queue.description.lag == 1)
+    }
+
+    @Test(arguments: [false, true]) func aLastDeliveryFromAnotherNodeSharesNoResponse(comesFirst: Bool) {
+        var allowance = FetchAllowance(records: 500, bytes: 1000)
+        let kept = [comesFirst, !comesFirst].map { allowance.charge(records: 1, bytes: 100, isAlone: $0) }
+        #expect(kept == [1, 0])
+    }
+
     @Test func aRetryOrAnUnwrittenDeadLetterBlocksOnlyItsKey() throws {
         let queue = TestQueue(keys: "abab--ab") { ($0.backoff, $0.writesDeadLetters) = (.seconds(1), true) }
         #expect(try queue.fetch() == [0, 1, 4, 5])

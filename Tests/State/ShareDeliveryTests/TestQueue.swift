@@ -53,6 +53,11 @@ final class TestQueue {
         dispatcher = Dispatcher(state, rules: rules, random: SeededRandom(seed: 2), at: time)
     }
 
+    func configure(_ adjust: (inout DeliveryRules) -> Void) {
+        adjust(&rules)
+        dispatcher.configure(rules, state, at: time)
+    }
+
     func settle() throws {
         dispatcher.advance(logStart: logStart, at: time)
         let changes = dispatcher.unproposed

@@ -61,16 +61,8 @@ final class ShareClaim: Sendable {
 
     /// Charges records that another node has acquired.
     /// - Returns: how many of them the fetch may keep.
-    func charge(records: Int, bytes: Int) -> Int {
-        state.withLock { state in
-            let fits = !state.allowance.hasAcquired || bytes <= state.allowance.bytes
-            let kept = !fits ? 0 : state.allowance.isStrict ? min(records, max(0, state.allowance.records)) : records
-            guard kept > 0 else { return 0 }
-            state.allowance.records -= kept
-            state.allowance.bytes -= bytes
-            state.allowance.hasAcquired = true
-            return kept
-        }
+    func charge(_ taken: Acquisition, isAlone: Bool) -> Int {
+        state.withLock { $0.allowance.charge(records: taken.recordCount, bytes: taken.byteCount, isAlone: isAlone) }
     }
 
     /// - Returns: the number of ``Report/granted(_:)`` reports that the fetch gets in all.

@@ -132,7 +132,7 @@ final class PendingShareFetch: LongPoll {
                 switch result {
                 case .failure(let failure): fail(position, with: failure)
                 case .success(var taken):
-                    giveBack(taken.keep(claim.charge(records: taken.recordCount, bytes: taken.byteCount)), at: position)
+                    giveBack(taken.keep(claim.charge(taken, isAlone: isLastDelivery(taken))), at: position)
                     keep(taken, at: position)
                 }
             }
@@ -140,6 +140,11 @@ final class PendingShareFetch: LongPoll {
             if wait > .zero { deadline = min(deadline, shares.runtime.now + retryDelay(at: positions[0])) }
             advance()
         }
+    }
+
+    private func isLastDelivery(_ taken: Acquisition) -> Bool {
+        guard taken.recordCount == 1 else { return false }
+        return taken.ranges[0].deliveryCount >= ShareDeliverySettings(of: exchange.group, in: shares.cluster).rules.deliveryCountLimit
     }
 
     func receive(_ report: ShareClaim.Report, at position: Int) {
