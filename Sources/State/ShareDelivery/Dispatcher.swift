@@ -31,6 +31,7 @@ package struct Dispatcher {
     private(set) var locks = RangeMap<Lock>()
     /// The number of locked records of each session that has any.
     private var lockCounts: [UInt64: Int64] = [:]
+    private var paces = WorkerPaces()
     /// Have a change that is not committed yet.
     private(set) var settling = OffsetSet()
     private(set) var retries = RetryQueue()
@@ -61,6 +62,7 @@ package struct Dispatcher {
 
     package var byteCount: Int {
         ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + unkeyed.byteCount + keys.byteCount
+            + paces.byteCount
     }
 
     /// How many more records a member may lock.
@@ -205,7 +207,7 @@ package struct Dispatcher {
         for window in windows {
             let limit = min(end, window.offsets.upperBound)
             next = max(next, window.offsets.lowerBound)
-            while !allowance.isUsedUp, freeLocks(for: holder) > 0, let run = ready.first(from: next)?.range, run.lowerBound < limit {
+            while !allowance.isUsedUp, room(for: holder, allowance) > 0, let run = ready.first(from: next)?.range, run.lowerBound < limit {
                 let index = firstIndex(below: window.batches.count) { window.batches[$0].offsets.upperBound > run.lowerBound }
                 let batchStart = index < window.batches.count ? window.batches[index].offsets.lowerBound : limit
                 if run.lowerBound < batchStart {
@@ -225,6 +227,12 @@ package struct Dispatcher {
         return taken
     }
 
+    /// How many more records a fetch may acquire, even to complete a batch. A worker with a strict limit has chosen its own pace.
+    private func room(for holder: LockHolder, _ allowance: FetchAllowance) -> Int64 {
+        let wanted = allowance.isStrict ? allowance.records : paces.limit(of: holder.session) - allowance.acquiredCount
+        return min(freeLocks(for: holder), Int64(wanted))
+    }
+
     /// Locks the ready records of one batch.
     /// - Returns: whether it has locked any.
     private mutating func lock(
@@ -235,14 +243,14 @@ package struct Dispatcher {
         while let run = ready.first(from: next)?.range, run.lowerBound < batch.upperBound {
             let stored = state.span(at: run.lowerBound)
             guard let status = stored.value else { violated("a ready record must be unfinished") }
-            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, freeLocks(for: holder))
-            if allowance.isStrict { count = min(count, Int64(allowance.records)) }
+            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, room(for: holder, allowance))
             let isLast = Int(status.deliveryCount) + 1 >= rules.deliveryCountLimit
             let portion = isLast ? 1 : portion(of: count, status)
             if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
             guard count > 0 else { break }
 
             let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
+            if lockCounts[holder.session] == nil { paces.begin(holder.session, at: time.instant) }
             ready.remove(offsets)
             setLock(offsets, Lock(holder: holder, deadline: time.instant, deliveryCount: deliveryCount, isAlone: isLast), at: time)
             if let last = taken.ranges.last, last.offsets.upperBound == offsets.lowerBound, last.deliveryCount == deliveryCount,
@@ -322,6 +330,10 @@ package struct Dispatcher {
     /// Call it right after the plan's changes were proposed.
     package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
         for change in plan.changes { settling.insert(change.offsets) }
+        if let session = plan.held.first?.lock.holder.session {
+            let count = plan.changes.reduce(0) { $0 + $1.offsets.count }
+            paces.noteFinished(count, by: session, lockDuration: rules.lockDuration, at: time.instant)
+        }
         for (offsets, lock, kind) in plan.held {
             unlock(offsets, of: lock.holder)
             switch kind {
@@ -337,12 +349,14 @@ package struct Dispatcher {
     /// Frees the records of a session that has ended, without a back-off.
     package mutating func release(session: UInt64, at time: DeliveryTime) {
         abandon(backsOff: false, at: time) { $0.holder.session == session }
+        paces.remove(session)
     }
 
     private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {
         let jitter = backsOff ? Double.random(in: 0...1, using: &random) : nil
         for run in locks.runs.filter({ hasEnded($0.value) }) {
             unlock(run.range, of: run.value.holder)
+            paces.noteExpiry(of: run.value.holder.session)
             tally.abandoned += run.range.length
             settle(RecordChange(offsets: run.range, status: retry(.abandoned, of: run.value, jitter: jitter, at: time)))
         }

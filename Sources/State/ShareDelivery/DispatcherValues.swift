@@ -55,7 +55,7 @@ package struct RecordWindow: Sendable {
 package struct FetchAllowance: Sendable {
     package var records: Int
     package var bytes: Int
-    /// `record_limit` (KIP-1206). Otherwise `records` is rounded up to the end of a batch.
+    /// `record_limit` (KIP-1206). Otherwise `records` is rounded up to the end of a batch, as far as ``WorkerPaces`` allows.
     package var isStrict: Bool
     /// The size from which an acquired range is not extended by a further batch.
     package var rangeSize: Int

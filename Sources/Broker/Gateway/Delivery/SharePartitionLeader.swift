@@ -32,6 +32,7 @@ final class SharePartitionLeader {
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private var windows = WindowCache()
+    private let cutter: BatchCutter
     private var waiters = Deque<Waiter>()
     /// The waiters that have not been told yet that there is nothing for them.
     private var newcomers: [Waiter] = []
@@ -58,6 +59,7 @@ final class SharePartitionLeader {
     init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
         (self.group, self.id, epoch, self.partition, self.host) = (group, id, state.epoch, partition, host)
         reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
+        cutter = BatchCutter(runtime: host.runtime)
         settingsVersion = host.cluster.metadata.version
         settings = ShareDeliverySettings(of: group, in: host.cluster)
         let environment = host.runtime.environment
@@ -181,7 +183,8 @@ final class SharePartitionLeader {
             keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
         }
         if host.budget.isTight { windows.shrink(to: 0) }
-        let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount
+        if windows.inOrder.isEmpty { cutter.forget() }
+        let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount
         host.budget.add(bytes - chargedBytes)
         chargedBytes = bytes
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
@@ -282,8 +285,9 @@ final class SharePartitionLeader {
     private func grant(_ taken: Acquisition, to waiter: Waiter) {
         windows.noteUse(of: taken, at: host.runtime.now)
         if newcomers.first?.claim === waiter.claim { newcomers.removeFirst() }
-        confirmLeadership(since: waiter.since) { [unowned host] isLeading in
-            host.report(.granted(isLeading ? taken : nil), to: waiter.claim, at: waiter.position)
+        confirmLeadership(since: waiter.since) { [unowned host, cutter] isLeading in
+            guard isLeading else { return host.report(.granted(nil), to: waiter.claim, at: waiter.position) }
+            cutter.cut(taken) { host.report(.granted($0), to: waiter.claim, at: waiter.position) }
         }
     }
 
