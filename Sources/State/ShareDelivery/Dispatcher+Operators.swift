@@ -27,9 +27,11 @@ extension Dispatcher {
                 records.state = .archiving
             } else if let blocker = keys.blocker(of: next) {
                 (records.state, records.blockedBy, end) = (.blocked, blocker, next + 1)
+            } else if keys.parked.contains(next) {
+                (records.state, end) = (.blocked, min(end, keys.parked.span(at: next).end))
             } else {
                 let free = ready.span(at: next)
-                end = min(end, free.end, settling.span(at: next).end)
+                end = min(end, free.end, keys.parked.span(at: next).end, settling.span(at: next).end)
                 if free.value == nil, status.due > time.milliseconds { (records.state, records.dueTimestamp) = (.waiting, status.due) }
             }
             (records.firstOffset, records.lastOffset) = (next, end - 1)

@@ -35,9 +35,8 @@ package struct Dispatcher {
     /// Have a change that is not committed yet.
     private(set) var settling = OffsetSet()
     private(set) var retries = RetryQueue()
-    /// With order per key: unfinished records whose keys have not been read.
-    private(set) var unkeyed = OffsetSet()
-    private(set) var keys = KeyOrder()
+    /// Empty without order per key.
+    private(set) var keys: KeyOrder
     /// No lock needs to be expired before this.
     private var nextExpiry: Instant?
     private var random: SeededRandom
@@ -47,22 +46,23 @@ package struct Dispatcher {
     /// Limits the work of one call when many retries are due at once.
     private static let retriesPerCall = 10000
 
-    package init(_ state: DeliveryState, rules: DeliveryRules, random: SeededRandom, at time: DeliveryTime) {
-        (self.rules, self.random) = (rules, random)
+    /// - Parameter keyedMax: the host reads no further keys while this many records are queued by key.
+    package init(_ state: DeliveryState, rules: DeliveryRules, keyedMax: Int, random: SeededRandom, at time: DeliveryTime) {
+        (self.rules, self.random, keys) = (rules, random, KeyOrder(recordsMax: keyedMax))
         rebuild(state, at: time)
     }
 
     /// When ``advance(logStart:at:)`` next has work.
     package var nextDeadline: Instant? { Instant.earliest(locks.isEmpty ? nil : nextExpiry, retries.nextDue) }
-    /// Whether every known record waits for a retry, a dead letter or its key.
-    package var isIdle: Bool { ready.isEmpty && locks.isEmpty && settling.isEmpty }
-    package var readyCount: Int64 { ready.offsetCount }
     package var keyedCount: Int { keys.count }
-    package var firstUnkeyed: Int64? { unkeyed.first?.range.lowerBound }
+    package var firstUnkeyed: Int64? { keys.firstUnkeyed }
+    package var busiestKeyOffset: Int64? { keys.busiestKeyOffset }
+
+    /// No record from here on is delivered yet. One whose key is unknown may block any later record, and if it is locked, any at all.
+    package var deliverableEnd: Int64 { firstUnkeyed.map { locks.first(from: $0) == nil ? $0 : 0 } ?? .max }
 
     package var byteCount: Int {
-        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + unkeyed.byteCount + keys.byteCount
-            + paces.byteCount
+        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + keys.byteCount + paces.byteCount
     }
 
     /// How many more records a member may lock.
@@ -76,25 +76,30 @@ package struct Dispatcher {
     package mutating func configure(_ new: DeliveryRules, _ state: DeliveryState, at time: DeliveryTime) {
         let old = rules
         rules = new
-        if (old.ordersByKey, old.backoff, old.backoffMax) != (new.ordersByKey, new.backoff, new.backoffMax) { rebuild(state, at: time) }
+        // The keys of aborted records are read only under read_uncommitted.
+        if old.ordersByKey != new.ordersByKey || new.ordersByKey && old.readsCommitted != new.readsCommitted {
+            rebuild(state, at: time)
+        } else if (old.backoff, old.backoffMax) != (new.backoff, new.backoffMax) {
+            reschedule(without: OffsetSet(), state, at: time)
+        }
     }
 
     // MARK: - Which records are ready
 
     private mutating func rebuild(_ state: DeliveryState, at time: DeliveryTime) {
-        (ready, retries, unkeyed, keys) = (OffsetSet(), RetryQueue(), OffsetSet(), KeyOrder())
+        (ready, retries, keys) = (OffsetSet(), RetryQueue(), KeyOrder(recordsMax: keys.recordsMax))
         guard state.hasStarted else { return }
         let isNew = locks.isEmpty && settling.isEmpty
         for run in state.unfinished.runs {
             if rules.ordersByKey {
-                unkeyed.insert(run.range)
+                keys.addUnkeyed(run.range)
             } else if isNew {
                 schedule(run.range, run.value, at: time)
             } else {
                 offer(run.range, state, at: time)
             }
         }
-        if rules.ordersByKey { unkeyed.insert(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
+        if rules.ordersByKey { keys.addUnkeyed(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
     }
 
     /// Schedules those of the records that are neither finished, acquired nor settling. Their keys must not be blocked.
@@ -116,22 +121,25 @@ package struct Dispatcher {
         retries.add(offsets, due: time.instant + .milliseconds(wait))
     }
 
+    private mutating func reschedule(without blocked: OffsetSet, _ state: DeliveryState, at time: DeliveryTime) {
+        var waiting = retries.offsets
+        for run in blocked.runs { waiting.remove(run.range) }
+        retries = RetryQueue()
+        for run in waiting.runs { offer(run.range, state, at: time) }
+    }
+
     /// Handles records that have left their lock, or whose change is committed.
     private mutating func reconsider(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         guard rules.ordersByKey else { return offer(offsets, state, at: time) }
         // A gap that compaction has left can span billions of offsets, of which few have keys.
         if offsets.length > max(keys.count, 4096), case (nil, let end) = state.span(at: offsets.lowerBound), end >= offsets.upperBound {
-            unkeyed.remove(offsets)
+            keys.forget(offsets)
             for offset in keys.offsets(below: offsets.upperBound) where offsets.contains(offset) { unblock(after: offset, state, at: time) }
             return
         }
         for offset in offsets {
-            if state.status(at: offset) == nil {
-                unkeyed.remove(offset..<offset + 1)
-                unblock(after: offset, state, at: time)
-            } else if !unkeyed.contains(offset), keys.blocker(of: offset) == nil {
-                offer(offset..<offset + 1, state, at: time)
-            }
+            let freed = state.status(at: offset) == nil ? keys.finish(offset) : keys.release(offset)
+            if let freed { offer(freed..<freed + 1, state, at: time) }
         }
     }
 
@@ -139,22 +147,15 @@ package struct Dispatcher {
         if let next = keys.finish(offset) { offer(next..<next + 1, state, at: time) }
     }
 
-    /// Queues records by their keys. Does nothing unless `offsets` includes ``firstUnkeyed``, so that no record overtakes another.
+    /// Call it with the keys of the window that ``KeyRead`` has asked for.
     /// - Parameter records: all records in `offsets` that have keys, in order.
     package mutating func learnKeys(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
-        guard let first = firstUnkeyed, offsets.contains(first) else { return }
-        var rest = records[...]
-        for run in unkeyed.runs(in: offsets) {
-            var freeFrom = run.range.lowerBound
-            while let record = rest.first, record.offset < run.range.upperBound {
-                rest.removeFirst()
-                guard record.offset >= freeFrom, !keys.append(record) else { continue }
-                offer(freeFrom..<record.offset, state, at: time)
-                freeFrom = record.offset + 1
-            }
-            offer(freeFrom..<run.range.upperBound, state, at: time)
-        }
-        unkeyed.remove(offsets)
+        let (locks, mayBeLocked) = (locks, locks.first(from: offsets.lowerBound) != nil)
+        let changes = keys.learn(records, in: offsets) { mayBeLocked && locks[$0] != nil }
+        for freed in changes.freed { offer(freed, state, at: time) }
+        for run in changes.blocked.runs { ready.remove(run.range) }
+        let mayWait = changes.blocked.runs.contains { state.unfinished.runs(in: $0.range).contains { $0.value.due != 0 } }
+        if mayWait { reschedule(without: changes.blocked, state, at: time) }
     }
 
     /// Expires locks, makes due retries ready, and forgets deleted records. Call it before acquiring.
@@ -168,7 +169,7 @@ package struct Dispatcher {
             ready.insert(due)
         }
         ready.remove(0..<logStart)
-        unkeyed.remove(0..<logStart)
+        keys.trim(below: logStart)
     }
 
     /// Call it for each of this dispatcher's commands, right after its replay.
@@ -180,14 +181,14 @@ package struct Dispatcher {
                 settling.remove(change.offsets)
                 if change.status.phase == .failed { tally.failed += change.offsets.length }
                 // Only a redrive resets the count.
-                if rules.ordersByKey, change.status == RecordStatus() { unkeyed.insert(change.offsets) }
+                if rules.ordersByKey, change.status == RecordStatus() { keys.addUnkeyed(change.offsets) }
                 reconsider(change.offsets, state, at: time)
             }
         case .archive(let offsets):
             tally.failed += Int64(offsets.count)
             for offset in offsets { reconsider(offset..<offset + 1, state, at: time) }
         case .trim(let floor):
-            unkeyed.remove(0..<floor)
+            keys.trim(below: floor)
             for offset in keys.offsets(below: floor) where state.status(at: offset) == nil && locks[offset] == nil {
                 unblock(after: offset, state, at: time)
             }
@@ -204,6 +205,7 @@ package struct Dispatcher {
         _ state: DeliveryState, at time: DeliveryTime
     ) -> Acquisition {
         var (taken, next) = (Acquisition(), Int64(0))
+        let end = min(end, deliverableEnd)
         for window in windows {
             let limit = min(end, window.offsets.upperBound)
             next = max(next, window.offsets.lowerBound)

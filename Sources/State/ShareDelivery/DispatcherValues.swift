@@ -11,6 +11,7 @@ package struct DeliveryRules: Equatable, Sendable {
     package var backoff = Duration.zero
     package var backoffMax: Duration = .seconds(900)
     package var ordersByKey = false
+    package var readsCommitted = false
     package var writesDeadLetters = false
 
     package init() {}

@@ -8,6 +8,11 @@ struct RetryQueue {
     var nextDue: Instant? { heap.first.map { Instant(nanoseconds: $0.due) } }
     var byteCount: Int { heap.count * 24 }
 
+    var offsets: OffsetSet {
+        let ascending = heap.map(\.offsets).sorted { $0.lowerBound < $1.lowerBound }
+        return ascending.reduce(into: OffsetSet()) { $0.insert($1) }
+    }
+
     mutating func add(_ offsets: Range<Int64>, due: Instant) {
         offsetCount += offsets.length
         heap.append((due.nanoseconds, offsets))

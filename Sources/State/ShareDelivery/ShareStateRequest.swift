@@ -59,7 +59,7 @@ package struct UnfinishedRecords: Equatable, Sendable {
     package var memberID: String?
     /// When the lock ends or the retry is due, in milliseconds since the epoch; -1 for neither.
     package var dueTimestamp: Int64 = -1
-    /// The offset of the record that blocks this one's key; -1 for none.
+    /// The offset of the record that blocks this one's key; -1 for none, and deep in a backlog, where it is not known.
     package var blockedBy: Int64 = -1
 
     package init() {}

@@ -1,20 +1,19 @@
+import KafkaProtocol
 import Testing
 
 @testable import Gateway
 
 @Suite struct ShareBudgetTests {
-    @Test func backlogsOfFewKeysLeaveRoomForOtherGroups() {
+    @Test func groupsThatUseTheirSharesLeaveRoomForOthers() {
         let budget = ShareBudget(bytesMax: 256 << 20)
-        let (partitions, bytesPerKey) = (24, 60)
-        var count = 4000
-        budget.add(partitions * count * bytesPerKey)
-        // At worst, all partitions double their tables at once.
-        while budget.allowsKeys(after: count, isIdle: false) {
-            budget.add(partitions * count * bytesPerKey)
-            count *= 2
+        let (first, second, bystander) = (Name("first"), Name("second"), Name("bystander"))
+        for group in [first, second] {
+            while budget.allowsGrowth(of: group) { budget.add(1 << 20, for: group) }
         }
-        #expect(!budget.isTight)
-        #expect(budget.allowsKeys(after: count, isIdle: true))
-        #expect(budget.allowsKeys(after: 10000, isIdle: false))
+        budget.add(8 << 20, for: bystander)
+        #expect(budget.allowsGrowth(of: bystander))
+        #expect(!budget.isTight && !budget.allowsGrowth(of: first))
+        budget.add(-100 << 20, for: first)
+        #expect(budget.allowsGrowth(of: first))
     }
 }

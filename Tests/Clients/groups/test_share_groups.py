@@ -80,6 +80,23 @@ def test_read_committed_workers_get_no_aborted_record(martlet: Node, start: Star
     assert worker.values == ["first", "last"]
 
 
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_large_batch_is_delivered_in_portions_and_a_busy_key_delays_no_other(martlet: Node, start: Start, library: str) -> None:
+    name = new_queue(martlet, "share.ordering=key", "share.retry.backoff.ms=10m")
+    producer = Producer({"bootstrap.servers": martlet.address, "compression.type": "zstd", "linger.ms": 1000})
+    for number in range(5000):
+        producer.produce(name, f"retry-{number}", "busy")
+    others = [f"good-{number}" for number in range(100)]
+    for value in others:
+        producer.produce(name, value, value)
+    assert producer.flush(DEADLINE) == 0
+    worker = start(library, martlet.address, name, name)
+    until("the other keys are delivered", lambda: len(worker.values) > len(others), pause=0.2)
+    worker.close()
+    assert sorted(worker.values) == sorted(["retry-0", *others])
+    assert worker.deliveries[0]["polled"] < len(others), "a new worker gets only a part of the batch"
+
+
 def test_java_limits_its_polls_renews_a_lock_and_administers_the_group(martlet: Node, start: Start) -> None:
     name, admin = new_queue(martlet), Java(martlet.address)
     martlet.martlet("produce", name, "--compression", "zstd", stdin="one\nslow\nthree\n")

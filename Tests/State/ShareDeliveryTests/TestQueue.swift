@@ -13,10 +13,14 @@ final class TestQueue {
     var milliseconds: Int64 = 1000
     var logStart: Int64 = 0
     var window: RecordWindow
+    var readsPerFetch = Int.max
     private let keys: [KeyedOffset]
+    private let readSize: Int64
+    private let keyedMax: Int
 
     /// - Parameter keys: one letter for each record, or `-` for no key.
-    init(records: Int64 = 10, batchSize: Int64 = 5, keys: String = "", adjust: (inout DeliveryRules) -> Void = { _ in }) {
+    init(records: Int64 = 10, batchSize: Int64 = 5, keys: String = "", readSize: Int64 = 1 << 50, keyedMax: Int = .max, adjust: (inout DeliveryRules) -> Void = { _ in }) {
+        (self.readSize, self.keyedMax) = (readSize, keyedMax)
         let count = keys.isEmpty ? records : Int64(keys.count)
         window = RecordWindow(offsets: 0..<count)
         window.batches = stride(from: 0, to: count, by: Int(batchSize)).map { ($0..<min(count, $0 + batchSize), ByteBuffer(integer: $0)) }
@@ -27,7 +31,7 @@ final class TestQueue {
         adjust(&rules)
         table.replay(DeliveryCommand(group: Name("g"), epoch: 1, action: .create(startOffset: 0)))
         dispatcher = Dispatcher(
-            DeliveryState(epoch: 1, end: 0), rules: rules, random: SeededRandom(seed: 1),
+            DeliveryState(epoch: 1, end: 0), rules: rules, keyedMax: keyedMax, random: SeededRandom(seed: 1),
             at: DeliveryTime(.origin, WallTime(milliseconds: 0)))
     }
 
@@ -35,6 +39,12 @@ final class TestQueue {
     var time: DeliveryTime { DeliveryTime(.origin + .milliseconds(milliseconds), WallTime(milliseconds: milliseconds)) }
     var description: ShareStateResult {
         dispatcher.describe(state, log: logStart..<window.offsets.upperBound, from: 0, rangesMax: 100, at: time)
+    }
+
+    var violations: [String] {
+        var audit = InvariantAudit()
+        DeliveryInvariants.check(state, dispatcher, &audit)
+        return audit.violations
     }
 
     func commit(_ action: DeliveryCommand.Action) throws {
@@ -50,7 +60,7 @@ final class TestQueue {
         table.encode(into: &bytes)
         let decoded = DeliveryTable(reading: &bytes)
         try #require(decoded == table)
-        dispatcher = Dispatcher(state, rules: rules, random: SeededRandom(seed: 2), at: time)
+        dispatcher = Dispatcher(state, rules: rules, keyedMax: keyedMax, random: SeededRandom(seed: 2), at: time)
     }
 
     func configure(_ adjust: (inout DeliveryRules) -> Void) {
@@ -69,7 +79,12 @@ final class TestQueue {
 
     @discardableResult func fetch(by worker: UInt64 = 1, max: Int = 1_000_000, isStrict: Bool = true) throws -> [Int64] {
         try settle()
-        dispatcher.learnKeys(keys, in: window.offsets, state, at: time)
+        for _ in 0..<readsPerFetch {
+            guard case .at(let offset) = KeyRead.next(for: dispatcher, below: window.offsets.upperBound, wanted: max, mayGrow: true) else { break }
+            let part = (offset..<offset + readSize).clamped(to: window.offsets)
+            let (first, end) = (keyIndex(of: part.lowerBound), keyIndex(of: part.upperBound))
+            dispatcher.learnKeys(Array(keys[first..<end]), in: part, state, at: time)
+        }
         var allowance = FetchAllowance(records: max, bytes: .max, isStrict: isStrict)
         let taken = dispatcher.acquire(from: [window], below: .max, for: holder(worker), within: &allowance, state, at: time)
         return taken.ranges.flatMap(\.offsets)
@@ -89,6 +104,8 @@ final class TestQueue {
         dispatcher.confirm(plan, state, at: time)
         try commit(.change(plan.changes))
     }
+
+    private func keyIndex(of offset: Int64) -> Int { firstIndex(below: keys.count) { keys[$0].offset >= offset } }
 
     private func holder(_ worker: UInt64) -> LockHolder { LockHolder(member: Name("w\(worker)"), session: worker) }
 }

@@ -6,7 +6,7 @@ public struct ShareLimits: Sendable {
     public var groupSessionsMax = 5000
     /// Ranges of unfinished records of one share group in one partition. At the limit the group gets retries, but no new records.
     public var unfinishedRangesMax = 2_000_000
-    /// Unfinished records whose keys a partition tracks for one group with `share.ordering=key`. Later records wait.
+    /// Records that a partition queues by key for one group with `share.ordering=key`, a few for each key. Later records wait.
     public var orderedRecordsMax = 500_000
     /// Ranges of failed records that a partition remembers for one group. The oldest are forgotten, and their redrive must be forced.
     public var failedRangesMax = 100_000

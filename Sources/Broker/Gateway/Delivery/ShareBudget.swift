@@ -1,3 +1,4 @@
+import KafkaProtocol
 import Synchronization
 
 /// The memory of a node's share sessions, and of the delivery state in its replicas. Any thread.
@@ -8,20 +9,29 @@ final class ShareBudget: Sendable {
     let bytesMax: Int
     private let used = Atomic<Int>(0)
     private let usedByFollowers = Atomic<Int>(0)
+    /// What the partitions that this node leads use for each group.
+    private let usedByGroup = Mutex<[Name: Int]>([:])
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
     var bytes: Int { used.load(ordering: .relaxed) + usedByFollowers.load(ordering: .relaxed) }
     /// From here on, only groups with little state may grow. The rest is for them, and for the sessions that work off the others' state.
-    var isTight: Bool { bytes >= bytesMax / 8 * 7 }
+    var isTight: Bool { spareBytes <= 0 }
     /// Followers do not count here: other nodes control their size, and must not lock this node's workers out.
     var isFull: Bool { used.load(ordering: .relaxed) >= bytesMax }
 
-    /// Whether a group with order per key may read further keys in a partition. A backlog of few keys reads as far as it may, and its
-    /// tables grow by doubling, so it stops long before it would make the budget tight for others.
-    /// - Parameter isIdle: the group can deliver nothing without further keys.
-    func allowsKeys(after count: Int, isIdle: Bool) -> Bool {
-        isTight ? count <= 1024 : isIdle || count <= 16384 || bytes < bytesMax / 8 * 3
+    private var spareBytes: Int { bytesMax / 8 * 7 - bytes }
+
+    /// Whether a group is below its share, which is twice what is spare. Groups that use their shares therefore leave room for the next.
+    func allowsGrowth(of group: Name) -> Bool { usedByGroup.withLock { $0[group] ?? 0 } < 2 * spareBytes }
+
+    func add(_ change: Int, for group: Name) {
+        guard change != 0 else { return }
+        add(change)
+        usedByGroup.withLock {
+            let bytes = $0[group, default: 0] + change
+            $0[group] = bytes == 0 ? nil : bytes
+        }
     }
 
     func add(_ change: Int) { if change != 0 { used.wrappingAdd(change, ordering: .relaxed) } }

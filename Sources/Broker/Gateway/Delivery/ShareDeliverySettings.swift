@@ -24,6 +24,7 @@ struct ShareDeliverySettings: Equatable {
         rules.backoff = ShareDeliveryConfigs.retryBackoff.value(in: own)
         rules.backoffMax = ShareDeliveryConfigs.retryBackoffMax.value(in: own)
         rules.ordersByKey = ShareDeliveryConfigs.ordering.value(in: own) == "key"
+        rules.readsCommitted = committedOnly
         rules.writesDeadLetters = !deadLetterTopic.isEmpty
     }
 

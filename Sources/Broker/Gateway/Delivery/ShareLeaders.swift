@@ -108,6 +108,13 @@ package final class ShareLeaders: CorePart {
         return starts
     }
 
+    package func checkInvariants(in partition: RaftGroupID, _ audit: inout InvariantAudit) {
+        for leader in (byPartition[partition] ?? [:]).values {
+            guard let state = engine.shares(of: partition)?.table[leader.group], state.epoch == leader.epoch else { continue }
+            DeliveryInvariants.check(state, leader.dispatcher, &audit)
+        }
+    }
+
     /// In no order.
     package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map(\.report) }
 }

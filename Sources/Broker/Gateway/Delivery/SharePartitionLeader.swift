@@ -31,6 +31,7 @@ final class SharePartitionLeader {
 
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
+    private lazy var stalls = ShareStallReporter(self, rejections: host.rejections)
     private var windows = WindowCache()
     private let cutter: BatchCutter
     private var waiters = Deque<Waiter>()
@@ -43,6 +44,8 @@ final class SharePartitionLeader {
     private var isReading = false
     /// Retries that must come from tiered storage are not read for a while, so that newer records do not wait for them.
     private var postponed: (below: Int64, until: Instant)?
+    /// With order per key: keys are read until this many records are ready, even while the worker that wanted them is busy.
+    private var readAhead = 0
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
@@ -53,8 +56,8 @@ final class SharePartitionLeader {
     private static let changesPerEntry = 10000
     private static let archiveErrorPause: Duration = .seconds(5)
     private static let retryPause: Duration = .milliseconds(50)
-    /// A group may use this much while the budget is tight.
-    private static let littleBytes = 64 << 10
+    /// A group may have this much state, and queue this many records by key, even beyond its share of the budget.
+    private static let little = (bytes: 64 << 10, keyedRecords: 2048)
 
     init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
         (self.group, self.id, epoch, self.partition, self.host) = (group, id, state.epoch, partition, host)
@@ -64,8 +67,8 @@ final class SharePartitionLeader {
         settings = ShareDeliverySettings(of: group, in: host.cluster)
         let environment = host.runtime.environment
         dispatcher = Dispatcher(
-            state, rules: settings.rules, random: environment.random(for: "retry jitter"),
-            at: DeliveryTime(environment.clock.now, environment.clock.wallTime))
+            state, rules: settings.rules, keyedMax: host.localNode.limits.shares.orderedRecordsMax,
+            random: environment.random(for: "retry jitter"), at: DeliveryTime(environment.clock.now, environment.clock.wallTime))
     }
 
     var state: DeliveryState {
@@ -82,7 +85,7 @@ final class SharePartitionLeader {
         isStopped = true
         if let timer { host.runtime.cancelTimer(timer.id) }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
-        host.budget.add(-chargedBytes)
+        host.budget.add(-chargedBytes, for: group)
         deadLetters.noteSuccess()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
@@ -168,7 +171,7 @@ final class SharePartitionLeader {
         refreshSettings()
         dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
         while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
-        if !waiters.isEmpty { if state.hasStarted { serveWaiters() } else { chooseStart() } }
+        if !waiters.isEmpty || readAhead > 0 { if state.hasStarted { serveWaiters() } else { chooseStart() } }
         if !isReading, !isScheduled {
             let told = newcomers
             newcomers = []
@@ -178,14 +181,14 @@ final class SharePartitionLeader {
         if state.archivingCount > 0 { deadLetters.advance() }
 
         let now = host.runtime.now
-        let (keepsBlocked, start) = (settings.rules.ordersByKey && !host.budget.isTight, state.startOffset)
+        let (keepsBlocked, start) = (settings.rules.ordersByKey, state.startOffset)
         windows.evict(at: now) {
             keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
         }
-        if host.budget.isTight { windows.shrink(to: 0) }
+        if !host.budget.allowsGrowth(of: group) { windows.shrink(to: 0) }
         if windows.inOrder.isEmpty { cutter.forget() }
         let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount
-        host.budget.add(bytes - chargedBytes)
+        host.budget.add(bytes - chargedBytes, for: group)
         chargedBytes = bytes
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
         if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
@@ -270,8 +273,9 @@ final class SharePartitionLeader {
             if let taken { grant(taken, to: waiter) }
         }
         waiters.insert(contentsOf: withoutLocks, at: 0)
-        guard !waiters.isEmpty else { return }
         if nextRead(below: end) != nil { return schedule() }
+        if !isReading { readAhead = 0 }
+        guard !waiters.isEmpty else { return }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         let inbox = host.runtime.inbox
         dataWait = host.engine.wait(forDataAt: readable, in: id, mayFollow: false, committedOnly: settings.committedOnly) { [group, id] in
@@ -302,7 +306,7 @@ final class SharePartitionLeader {
 
     private func failWaiters(_ failure: ShareFailure) {
         let (failed, told) = (waiters, newcomers)
-        (waiters, newcomers) = ([], [])
+        (waiters, newcomers, readAhead) = ([], [], 0)
         for waiter in failed { host.report(.failed(failure), to: waiter.claim, at: waiter.position) }
         for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
     }
@@ -310,28 +314,23 @@ final class SharePartitionLeader {
     /// Whether the state may grow. Reports the limit if not.
     func hasRoom() -> Bool {
         let isAtLimit = state.rangeCount >= host.localNode.limits.shares.unfinishedRangesMax
-        guard isAtLimit || host.budget.isTight && state.byteCount > Self.littleBytes else { return true }
-        noteLimit(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
+        guard isAtLimit || state.byteCount > Self.little.bytes && !host.budget.allowsGrowth(of: group) else { return true }
+        stalls.note(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
         return false
     }
 
-    private func noteLimit(_ limit: String) {
-        host.rejections.note(
-            "new records of a share group", of: group.text, limit: limit,
-            reason: "\(name) has too many unfinished records for \(limit), and gets only retries: see `martlet groups describe`",
-            in: host.runtime.environment)
-    }
-
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
-        guard !isReading, let first = waiters.first(where: { hasFreeLocks($0) }) else { return nil }
-        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < end, !windows.has(offset) { return (offset, false) }
-        guard let offset = dispatcher.firstUnkeyed, offset < end, dispatcher.readyCount < first.claim.allowance?.records ?? 1 else {
-            return nil
-        }
+        let first = waiters.first { hasFreeLocks($0) }
+        if settings.rules.ordersByKey, let allowance = first?.claim.allowance { readAhead = allowance.records }
+        guard !isReading else { return nil }
+        let readyEnd = first == nil ? 0 : min(end, dispatcher.deliverableEnd)
+        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < readyEnd, !windows.has(offset) { return (offset, false) }
+        guard readAhead > 0 else { return nil }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
-        if !isAtLimit, host.budget.allowsKeys(after: dispatcher.keyedCount, isIdle: dispatcher.isIdle) { return (offset, true) }
-        // A backlog of few keys reaches the limit too, but keeps moving.
-        if dispatcher.isIdle { noteLimit(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
+        let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || host.budget.allowsGrowth(of: group))
+        let read = KeyRead.next(for: dispatcher, below: end, wanted: readAhead, mayGrow: mayGrow)
+        if case .at(let offset) = read { return (offset, true) }
+        if read == .stalled { stalls.note(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
         return nil
     }
 

@@ -377,7 +377,7 @@ extension LimitKeys {
         Share sessions of one group on one node. A further one is rejected with `SHARE_SESSION_LIMIT_REACHED`.
         """,
         "limits.shares.ordered-records-max": """
-        Unfinished records whose keys a partition tracks for one group with `share.ordering=key`. Later records wait.
+        Records that a partition queues by key for one group with `share.ordering=key`, a few for each key. Later records wait.
         """,
         "limits.shares.partition-groups-max": """
         Share groups that have state in one partition. A further group is not assigned the partition.

@@ -31,6 +31,7 @@ enum InvariantCheck {
         if let replica = core.replication.replica(group) { ReplicationInvariants.check(replica, &audit) }
         if group.isPartition {
             core.engine.partition(group)?.inspector.checkInvariants(&audit)
+            core.gateway.shareLeaders.checkInvariants(in: group, &audit)
         } else if let shard = core.gateway.coordinators[group] {
             ShardInvariants.check(shard, &audit)
             GroupInvariants.check(shard.logic, &audit)

@@ -1,9 +1,11 @@
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import Node
 import ShareDelivery
 import Storage
 import Testing
@@ -35,5 +37,54 @@ import Testing
             #expect(response.offsets == expected)
             try worker.acknowledge(expected, .accept)
         }
+    }
+
+    @Test func aKeyThatReachesALimitIsNamedInTheLog() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 4 }
+        let worker = try queue(keys: Array(repeating: "busy", count: 10), in: cluster)
+        #expect(try worker.fetch() == [0])
+        try cluster.appendRecords(1)
+        _ = worker.beginFetch()
+        try cluster.run(until: "the log names the key") { cluster.world.trace.recent.contains { $0.contains(#"0, which has key "busy""#) } }
+        #expect(cluster.node(1).map { HealthVerdict($0.gateway.health.facts).problems.map(\.kind) }?.contains(.limitReached) == true)
+    }
+
+    /// Compares each delivery with a model of the queue.
+    @Test(arguments: UInt64(1)...2) func orderHoldsThroughRedrivesResetsAndChangedSettings(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let keys = (0..<24).map { _ in random.chance(0.7) ? "a" : "b" }
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 16 }
+        let worker = try queue(keys: keys, in: cluster)
+        var (unfinished, held, failed) = (Set<Int64>(0..<24), [Int64](), [Int64]())
+        var (isOrdered, redrives) = (true, 0)
+        for step in 1...40 {
+            if step % 5 == 0, let offset = failed.popLast() {
+                try #require(try cluster.share(.redrive(offsets: [offset], isDryRun: false, isForced: false)).redriven == [.redriven])
+                unfinished.insert(offset)
+                redrives += 1
+            }
+            if step % 16 == 0 {
+                _ = try cluster.share(.reset(epoch: Int64(step), startOffset: 2))
+                (unfinished, held, failed) = (Set(2..<24), [], [])
+            }
+            if step % 8 == 6 || !isOrdered {
+                isOrdered.toggle()
+                try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: isOrdered ? "key" : "none")]))
+                try cluster.run(for: .milliseconds(20))
+            }
+            for offset in try worker.finish(worker.beginFetch(max: 3, waitMilliseconds: 20)).offsets {
+                let ahead = held + unfinished.filter { $0 < offset }
+                try #require(unfinished.contains(offset) && !held.contains(offset))
+                try #require(!isOrdered || !ahead.contains { keys[Int($0)] == keys[Int(offset)] }, "step \(step), offset \(offset)")
+                held.append(offset)
+            }
+            held.shuffle(using: &random)
+            guard let offset = held.popLast() else { continue }
+            try worker.acknowledge([offset], step % 2 == 0 ? .accept : .reject)
+            unfinished.remove(offset)
+            if step % 2 == 1 { failed.append(offset) }
+        }
+        #expect(redrives >= 5)
+        #expect(try cluster.share().lag == Int64(unfinished.count))
     }
 }

@@ -28,6 +28,8 @@ final class ShareGroupWorkload: SimulatedClient {
     static func adjust(_ profile: inout Profile) {
         profile.traffic.groups.hasShareGroups = true
         profile.traffic.carrying = .never
+        // Keys then have backlogs, but the ten of them never reach the limit.
+        profile.limits.shares.orderedRecordsMax = 64
         profile.duration = max(profile.duration, .seconds(10))
     }
 
@@ -44,7 +46,7 @@ final class ShareGroupWorkload: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         guard !finishing, batches < Self.batchesMax else { return }
         world.wake(index, after: Int64.random(in: 1...200_000_000, using: &random))
-        guard producers.isEmpty else { return produce(world) }
+        guard producers.isEmpty else { return random.chance(0.05) ? changeSetting(world) : produce(world) }
         let image = world.committed(.metadata).metadata
         if let topic = image.topics[Self.topic] { start(on: topic, world) } else if image.featureLevel >= .shareGroups { create(world) }
     }
@@ -93,6 +95,21 @@ final class ShareGroupWorkload: SimulatedClient {
                     workers.append(worker)
                     return worker
                 }
+            }
+        }
+    }
+
+    /// Makes the leaders read the keys again, or schedule the retries again. Neither setting changes what the workers may see.
+    private func changeSetting(_ world: SimulatedWorld) {
+        let update =
+            random.chance(0.5)
+            ? ConfigUpdate(name: "share.isolation.level", value: random.chance(0.5) ? "read_committed" : "read_uncommitted")
+            : ConfigUpdate(name: "share.retry.backoff.max.ms", value: "\(Int.random(in: 10000...20000, using: &random))")
+        let commands = histories.map { MetadataCommand.setGroupConfigs(group: $0.group, [update]) }
+        for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
+            gateway.inboxes[gateway.owner(of: .metadata)].post { core in
+                guard let controller = core.controller, controller.isLeading else { return }
+                controller.perform({ _ in MetadataDecision(commands, ()) }, done: { _ in })
             }
         }
     }
