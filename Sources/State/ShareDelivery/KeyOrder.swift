@@ -117,7 +117,9 @@ struct KeyOrder {
     }
 
     /// Serves every backlog that begins in the part, so that keys with similar backlogs share their reads.
-    private mutating func refill(from records: [KeyedOffset], in offsets: Range<Int64>, _ isLocked: (Int64) -> Bool, _ changes: inout Changes) {
+    private mutating func refill(
+        from records: [KeyedOffset], in offsets: Range<Int64>, _ isLocked: (Int64) -> Bool, _ changes: inout Changes
+    ) {
         let served = backlogs.filter { offsets.contains($0.value.lowerBound) }
         for (key, backlog) in served {
             backlogs[key] = backlog.upperBound > offsets.upperBound ? offsets.upperBound..<backlog.upperBound : nil
@@ -134,7 +136,9 @@ struct KeyOrder {
     }
 
     /// Offsets that have no record with a key are free.
-    private mutating func place(_ records: [KeyedOffset], within runs: [OffsetSet.Run], _ isLocked: (Int64) -> Bool, _ changes: inout Changes) {
+    private mutating func place(
+        _ records: [KeyedOffset], within runs: [OffsetSet.Run], _ isLocked: (Int64) -> Bool, _ changes: inout Changes
+    ) {
         var rest = records[...]
         for run in runs {
             var (next, freeFrom) = (run.range.lowerBound, run.range.lowerBound)

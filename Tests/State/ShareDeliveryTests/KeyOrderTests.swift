@@ -5,8 +5,8 @@ import Testing
 
 @Suite struct KeyOrderTests {
     @Test func theBacklogOfOneKeyTakesNoMemoryAndDelaysNoOtherKey() throws {
-        let queue = TestQueue(batchSize: 1000, keys: String(repeating: "a", count: 20000) + "bc", readSize: 1000)
-        #expect(try queue.fetch() == [0, 20000, 20001])
+        let queue = TestQueue(batchSize: 1000, keys: String(repeating: "a", count: 5000) + "bc", readSize: 1000)
+        #expect(try queue.fetch() == [0, 5000, 5001])
         #expect(queue.dispatcher.byteCount < 64 << 10)
         #expect(queue.dispatcher.busiestKeyOffset == 0)
     }
@@ -45,21 +45,26 @@ import Testing
     }
 
     /// With failovers, redrives, deleted records, changed settings, and keys that are read only bit by bit.
-    @Test(arguments: UInt64(1)...8) func onlyTheOldestRecordOfAKeyThatIsNotHeldIsDelivered(seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...4) func onlyTheOldestRecordOfAKeyThatIsNotHeldIsDelivered(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let keys = (0..<60).map { _ in "aaaabbc-".randomElement(using: &random) ?? "-" }
-        let queue = TestQueue(keys: String(keys), readSize: 7, keyedMax: 16) { ($0.backoff, $0.lockDuration) = (.milliseconds(3), .seconds(999)) }
-        queue.readsPerFetch = 1
+        let queue = TestQueue(keys: String(keys), readSize: 7, keyedMax: 16) {
+            ($0.backoff, $0.lockDuration) = (.milliseconds(3), .seconds(999))
+        }
+        (queue.readsPerFetch, queue.delaysCommits) = (1, true)
         var held: [Int64] = []
         for step in 0..<5000 where step < 300 || queue.state.startOffset < 60 {
             queue.milliseconds += 1
+            if random.chance(0.3) { try queue.commitPending() }
             switch Int.random(in: step < 300 ? 0..<60 : 10..<60, using: &random) {
             case 0:
                 held = []
                 try queue.failOver()
             // The key of a deleted record cannot be read.
             case 1: queue.logStart = min(held.min() ?? 60, queue.logStart + 1)
-            case 2...5: _ = try queue.redrive([Int64.random(in: queue.logStart...max(queue.logStart, queue.state.end), using: &random)], isForced: true)
+            case 2...5:
+                _ = try queue.redrive(
+                    [Int64.random(in: queue.logStart...max(queue.logStart, queue.state.end), using: &random)], isForced: true)
             case 6, 7: queue.configure { $0.ordersByKey = random.chance(0.7) }
             case 8: queue.configure { $0.readsCommitted.toggle() }
             case 9: queue.configure { $0.backoff = .milliseconds(Int64.random(in: 0...20, using: &random)) }

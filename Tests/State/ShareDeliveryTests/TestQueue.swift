@@ -14,12 +14,18 @@ final class TestQueue {
     var logStart: Int64 = 0
     var window: RecordWindow
     var readsPerFetch = Int.max
+    /// Whether acknowledgements and redrives wait for ``commitPending()``.
+    var delaysCommits = false
+    private var pending: [[RecordChange]] = []
     private let keys: [KeyedOffset]
     private let readSize: Int64
     private let keyedMax: Int
 
     /// - Parameter keys: one letter for each record, or `-` for no key.
-    init(records: Int64 = 10, batchSize: Int64 = 5, keys: String = "", readSize: Int64 = 1 << 50, keyedMax: Int = .max, adjust: (inout DeliveryRules) -> Void = { _ in }) {
+    init(
+        records: Int64 = 10, batchSize: Int64 = 5, keys: String = "", readSize: Int64 = 1 << 50, keyedMax: Int = .max,
+        adjust: (inout DeliveryRules) -> Void = { _ in }
+    ) {
         (self.readSize, self.keyedMax) = (readSize, keyedMax)
         let count = keys.isEmpty ? records : Int64(keys.count)
         window = RecordWindow(offsets: 0..<count)
@@ -54,8 +60,13 @@ final class TestQueue {
         dispatcher.committed(action, state, at: time)
     }
 
+    func commitPending() throws {
+        while !pending.isEmpty { try commit(.change(pending.removeFirst())) }
+    }
+
     /// The new leader starts from a snapshot.
     func failOver() throws {
+        pending = []
         var bytes = ByteBuffer()
         table.encode(into: &bytes)
         let decoded = DeliveryTable(reading: &bytes)
@@ -80,7 +91,9 @@ final class TestQueue {
     @discardableResult func fetch(by worker: UInt64 = 1, max: Int = 1_000_000, isStrict: Bool = true) throws -> [Int64] {
         try settle()
         for _ in 0..<readsPerFetch {
-            guard case .at(let offset) = KeyRead.next(for: dispatcher, below: window.offsets.upperBound, wanted: max, mayGrow: true) else { break }
+            guard case .at(let offset) = KeyRead.next(for: dispatcher, below: window.offsets.upperBound, wanted: max, mayGrow: true) else {
+                break
+            }
             let part = (offset..<offset + readSize).clamped(to: window.offsets)
             let (first, end) = (keyIndex(of: part.lowerBound), keyIndex(of: part.upperBound))
             dispatcher.learnKeys(Array(keys[first..<end]), in: part, state, at: time)
@@ -102,7 +115,8 @@ final class TestQueue {
 
     private func execute(_ plan: Dispatcher.Plan) throws {
         dispatcher.confirm(plan, state, at: time)
-        try commit(.change(plan.changes))
+        pending.append(plan.changes)
+        if !delaysCommits { try commitPending() }
     }
 
     private func keyIndex(of offset: Int64) -> Int { firstIndex(below: keys.count) { keys[$0].offset >= offset } }

@@ -324,7 +324,9 @@ final class SharePartitionLeader {
         if settings.rules.ordersByKey, let allowance = first?.claim.allowance { readAhead = allowance.records }
         guard !isReading else { return nil }
         let readyEnd = first == nil ? 0 : min(end, dispatcher.deliverableEnd)
-        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < readyEnd, !windows.has(offset) { return (offset, false) }
+        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < readyEnd, !windows.has(offset) {
+            return (offset, false)
+        }
         guard readAhead > 0 else { return nil }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
         let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || host.budget.allowsGrowth(of: group))

@@ -69,7 +69,8 @@ import Testing
             }
             if step % 8 == 6 || !isOrdered {
                 isOrdered.toggle()
-                try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: isOrdered ? "key" : "none")]))
+                try cluster.commit(
+                    .setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: isOrdered ? "key" : "none")]))
                 try cluster.run(for: .milliseconds(20))
             }
             for offset in try worker.finish(worker.beginFetch(max: 3, waitMilliseconds: 20)).offsets {
