@@ -62,7 +62,8 @@ struct KeyOrder {
 
     var count: Int { max(links.count, backlogs.count) }
     var firstUnkeyed: Int64? { unkeyed.first?.range.lowerBound }
-    var firstRefill: Int64? { refills.first?.range.lowerBound }
+
+    func firstRefill(from offset: Int64) -> Int64? { refills.first(from: offset)?.range.lowerBound }
 
     var byteCount: Int {
         let entries = links.capacity + queues.capacity + backlogs.capacity + strays.capacity + strayCounts.capacity
@@ -113,7 +114,7 @@ struct KeyOrder {
     /// Moves the backlogs past deleted records.
     mutating func trim(below logStart: Int64) {
         forget(0..<logStart)
-        if let first = firstRefill, first < logStart { _ = learn([], in: 0..<logStart) { _ in false } }
+        if let first = firstRefill(from: 0), first < logStart { _ = learn([], in: 0..<logStart) { _ in false } }
     }
 
     /// Serves every backlog that begins in the part, so that keys with similar backlogs share their reads.

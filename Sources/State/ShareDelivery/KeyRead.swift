@@ -7,10 +7,12 @@ package enum KeyRead: Equatable, Sendable {
 
     /// nil if it needs nothing.
     /// - Parameters:
+    ///   - offsets: backlogs that begin below these wait. Keys that have never been read cannot be skipped.
     ///   - wanted: how many records a fetch would take.
     ///   - mayGrow: whether there is memory for further keys.
-    package static func next(for dispatcher: Dispatcher, below end: Int64, wanted: Int, mayGrow: Bool) -> KeyRead? {
-        let refill = dispatcher.keys.firstRefill.flatMap { $0 < end ? KeyRead.at($0) : nil }
+    package static func next(for dispatcher: Dispatcher, in offsets: Range<Int64>, wanted: Int, mayGrow: Bool) -> KeyRead? {
+        let end = offsets.upperBound
+        let refill = dispatcher.keys.firstRefill(from: offsets.lowerBound).flatMap { $0 < end ? KeyRead.at($0) : nil }
         guard let offset = dispatcher.firstUnkeyed, offset < end else { return refill }
         // A redriven record holds up those after it.
         if dispatcher.firstReady(from: offset) != nil { return .at(offset) }

@@ -91,7 +91,7 @@ final class TestQueue {
     @discardableResult func fetch(by worker: UInt64 = 1, max: Int = 1_000_000, isStrict: Bool = true) throws -> [Int64] {
         try settle()
         for _ in 0..<readsPerFetch {
-            guard case .at(let offset) = KeyRead.next(for: dispatcher, below: window.offsets.upperBound, wanted: max, mayGrow: true) else {
+            guard case .at(let offset) = KeyRead.next(for: dispatcher, in: window.offsets, wanted: max, mayGrow: true) else {
                 break
             }
             let part = (offset..<offset + readSize).clamped(to: window.offsets)

@@ -330,7 +330,7 @@ final class SharePartitionLeader {
         guard readAhead > 0 else { return nil }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
         let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || host.budget.allowsGrowth(of: group))
-        let read = KeyRead.next(for: dispatcher, below: end, wanted: readAhead, mayGrow: mayGrow)
+        let read = KeyRead.next(for: dispatcher, in: min(postponed?.below ?? 0, end)..<end, wanted: readAhead, mayGrow: mayGrow)
         if case .at(let offset) = read { return (offset, true) }
         if read == .stalled { stalls.note(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
         return nil
