@@ -11,6 +11,8 @@ package struct Dispatcher {
         var holder: LockHolder
         var deadline: Instant
         var deliveryCount: Int16
+        /// The record was alone in its fetch, because it may fail. The delivery limit can be lowered while others are locked.
+        var isAlone: Bool
     }
 
     /// The effects of valid acknowledgements. None takes place before ``confirm(_:_:at:)``.
@@ -29,12 +31,12 @@ package struct Dispatcher {
     private(set) var locks = RangeMap<Lock>()
     /// The number of locked records of each session that has any.
     private var lockCounts: [UInt64: Int64] = [:]
+    private var paces = WorkerPaces()
     /// Have a change that is not committed yet.
     private(set) var settling = OffsetSet()
     private(set) var retries = RetryQueue()
-    /// With order per key: unfinished records whose keys have not been read.
-    private(set) var unkeyed = OffsetSet()
-    private(set) var keys = KeyOrder()
+    /// Empty without order per key.
+    private(set) var keys: KeyOrder
     /// No lock needs to be expired before this.
     private var nextExpiry: Instant?
     private var random: SeededRandom
@@ -44,21 +46,23 @@ package struct Dispatcher {
     /// Limits the work of one call when many retries are due at once.
     private static let retriesPerCall = 10000
 
-    package init(_ state: DeliveryState, rules: DeliveryRules, random: SeededRandom, at time: DeliveryTime) {
-        (self.rules, self.random) = (rules, random)
+    /// - Parameter keyedMax: the host reads no further keys while this many records are queued by key.
+    package init(_ state: DeliveryState, rules: DeliveryRules, keyedMax: Int, random: SeededRandom, at time: DeliveryTime) {
+        (self.rules, self.random, keys) = (rules, random, KeyOrder(recordsMax: keyedMax))
         rebuild(state, at: time)
     }
 
     /// When ``advance(logStart:at:)`` next has work.
     package var nextDeadline: Instant? { Instant.earliest(locks.isEmpty ? nil : nextExpiry, retries.nextDue) }
-    /// Whether every known record waits for a retry, a dead letter or its key.
-    package var isIdle: Bool { ready.isEmpty && locks.isEmpty && settling.isEmpty }
-    package var readyCount: Int64 { ready.offsetCount }
     package var keyedCount: Int { keys.count }
-    package var firstUnkeyed: Int64? { unkeyed.first?.range.lowerBound }
+    package var firstUnkeyed: Int64? { keys.firstUnkeyed }
+    package var busiestKeyOffset: Int64? { keys.busiestKeyOffset }
+
+    /// No record from here on is delivered yet. One whose key is unknown may block any later record, and if it is locked, any at all.
+    package var deliverableEnd: Int64 { firstUnkeyed.map { locks.first(from: $0) == nil ? $0 : 0 } ?? .max }
 
     package var byteCount: Int {
-        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + unkeyed.byteCount + keys.byteCount
+        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + keys.byteCount + paces.byteCount
     }
 
     /// How many more records a member may lock.
@@ -72,25 +76,30 @@ package struct Dispatcher {
     package mutating func configure(_ new: DeliveryRules, _ state: DeliveryState, at time: DeliveryTime) {
         let old = rules
         rules = new
-        if (old.ordersByKey, old.backoff, old.backoffMax) != (new.ordersByKey, new.backoff, new.backoffMax) { rebuild(state, at: time) }
+        // The keys of aborted records are read only under read_uncommitted.
+        if old.ordersByKey != new.ordersByKey || new.ordersByKey && old.readsCommitted != new.readsCommitted {
+            rebuild(state, at: time)
+        } else if (old.backoff, old.backoffMax) != (new.backoff, new.backoffMax) {
+            reschedule(without: OffsetSet(), state, at: time)
+        }
     }
 
     // MARK: - Which records are ready
 
     private mutating func rebuild(_ state: DeliveryState, at time: DeliveryTime) {
-        (ready, retries, unkeyed, keys) = (OffsetSet(), RetryQueue(), OffsetSet(), KeyOrder())
+        (ready, retries, keys) = (OffsetSet(), RetryQueue(), KeyOrder(recordsMax: keys.recordsMax))
         guard state.hasStarted else { return }
         let isNew = locks.isEmpty && settling.isEmpty
         for run in state.unfinished.runs {
             if rules.ordersByKey {
-                unkeyed.insert(run.range)
+                keys.addUnkeyed(run.range)
             } else if isNew {
                 schedule(run.range, run.value, at: time)
             } else {
                 offer(run.range, state, at: time)
             }
         }
-        if rules.ordersByKey { unkeyed.insert(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
+        if rules.ordersByKey { keys.addUnkeyed(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
     }
 
     /// Schedules those of the records that are neither finished, acquired nor settling. Their keys must not be blocked.
@@ -112,22 +121,25 @@ package struct Dispatcher {
         retries.add(offsets, due: time.instant + .milliseconds(wait))
     }
 
+    private mutating func reschedule(without blocked: OffsetSet, _ state: DeliveryState, at time: DeliveryTime) {
+        var waiting = retries.offsets
+        for run in blocked.runs { waiting.remove(run.range) }
+        retries = RetryQueue()
+        for run in waiting.runs { offer(run.range, state, at: time) }
+    }
+
     /// Handles records that have left their lock, or whose change is committed.
     private mutating func reconsider(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         guard rules.ordersByKey else { return offer(offsets, state, at: time) }
         // A gap that compaction has left can span billions of offsets, of which few have keys.
         if offsets.length > max(keys.count, 4096), case (nil, let end) = state.span(at: offsets.lowerBound), end >= offsets.upperBound {
-            unkeyed.remove(offsets)
+            keys.forget(offsets)
             for offset in keys.offsets(below: offsets.upperBound) where offsets.contains(offset) { unblock(after: offset, state, at: time) }
             return
         }
         for offset in offsets {
-            if state.status(at: offset) == nil {
-                unkeyed.remove(offset..<offset + 1)
-                unblock(after: offset, state, at: time)
-            } else if !unkeyed.contains(offset), keys.blocker(of: offset) == nil {
-                offer(offset..<offset + 1, state, at: time)
-            }
+            let freed = state.status(at: offset) == nil ? keys.finish(offset) : keys.release(offset)
+            if let freed { offer(freed..<freed + 1, state, at: time) }
         }
     }
 
@@ -135,22 +147,15 @@ package struct Dispatcher {
         if let next = keys.finish(offset) { offer(next..<next + 1, state, at: time) }
     }
 
-    /// Queues records by their keys. Does nothing unless `offsets` includes ``firstUnkeyed``, so that no record overtakes another.
+    /// Call it with the keys of the window that ``KeyRead`` has asked for.
     /// - Parameter records: all records in `offsets` that have keys, in order.
     package mutating func learnKeys(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
-        guard let first = firstUnkeyed, offsets.contains(first) else { return }
-        var rest = records[...]
-        for run in unkeyed.runs(in: offsets) {
-            var freeFrom = run.range.lowerBound
-            while let record = rest.first, record.offset < run.range.upperBound {
-                rest.removeFirst()
-                guard record.offset >= freeFrom, !keys.append(record) else { continue }
-                offer(freeFrom..<record.offset, state, at: time)
-                freeFrom = record.offset + 1
-            }
-            offer(freeFrom..<run.range.upperBound, state, at: time)
-        }
-        unkeyed.remove(offsets)
+        let (locks, mayBeLocked) = (locks, locks.first(from: offsets.lowerBound) != nil)
+        let changes = keys.learn(records, in: offsets) { mayBeLocked && locks[$0] != nil }
+        for freed in changes.freed { offer(freed, state, at: time) }
+        for run in changes.blocked.runs { ready.remove(run.range) }
+        let mayWait = changes.blocked.runs.contains { state.unfinished.runs(in: $0.range).contains { $0.value.due != 0 } }
+        if mayWait { reschedule(without: changes.blocked, state, at: time) }
     }
 
     /// Expires locks, makes due retries ready, and forgets deleted records. Call it before acquiring.
@@ -164,7 +169,7 @@ package struct Dispatcher {
             ready.insert(due)
         }
         ready.remove(0..<logStart)
-        unkeyed.remove(0..<logStart)
+        keys.trim(below: logStart)
     }
 
     /// Call it for each of this dispatcher's commands, right after its replay.
@@ -176,14 +181,14 @@ package struct Dispatcher {
                 settling.remove(change.offsets)
                 if change.status.phase == .failed { tally.failed += change.offsets.length }
                 // Only a redrive resets the count.
-                if rules.ordersByKey, change.status == RecordStatus() { unkeyed.insert(change.offsets) }
+                if rules.ordersByKey, change.status == RecordStatus() { keys.addUnkeyed(change.offsets) }
                 reconsider(change.offsets, state, at: time)
             }
         case .archive(let offsets):
             tally.failed += Int64(offsets.count)
             for offset in offsets { reconsider(offset..<offset + 1, state, at: time) }
         case .trim(let floor):
-            unkeyed.remove(0..<floor)
+            keys.trim(below: floor)
             for offset in keys.offsets(below: floor) where state.status(at: offset) == nil && locks[offset] == nil {
                 unblock(after: offset, state, at: time)
             }
@@ -201,10 +206,11 @@ package struct Dispatcher {
         _ state: DeliveryState, at time: DeliveryTime
     ) -> Acquisition {
         var (taken, next) = (Acquisition(), Int64(0))
+        let end = min(end, deliverableEnd)
         for window in windows {
             let limit = min(end, window.offsets.upperBound)
             next = max(next, window.offsets.lowerBound)
-            while !allowance.isUsedUp, freeLocks(for: holder) > 0, let run = ready.first(from: next)?.range, run.lowerBound < limit {
+            while !allowance.isUsedUp, room(for: holder, allowance) > 0, let run = ready.first(from: next)?.range, run.lowerBound < limit {
                 let index = firstIndex(below: window.batches.count) { window.batches[$0].offsets.upperBound > run.lowerBound }
                 let batchStart = index < window.batches.count ? window.batches[index].offsets.lowerBound : limit
                 if run.lowerBound < batchStart {
@@ -224,6 +230,12 @@ package struct Dispatcher {
         return taken
     }
 
+    /// How many more records a fetch may acquire, even to complete a batch. A worker with a strict limit has chosen its own pace.
+    private func room(for holder: LockHolder, _ allowance: FetchAllowance) -> Int64 {
+        let wanted = allowance.isStrict ? allowance.records : paces.limit(of: holder.session) - allowance.acquiredCount
+        return min(freeLocks(for: holder), Int64(wanted))
+    }
+
     /// Locks the ready records of one batch.
     /// - Returns: whether it has locked any.
     private mutating func lock(
@@ -234,15 +246,16 @@ package struct Dispatcher {
         while let run = ready.first(from: next)?.range, run.lowerBound < batch.upperBound {
             let stored = state.span(at: run.lowerBound)
             guard let status = stored.value else { violated("a ready record must be unfinished") }
-            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, freeLocks(for: holder))
-            if allowance.isStrict { count = min(count, Int64(allowance.records)) }
-            let portion = portion(of: count, status)
+            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, room(for: holder, allowance))
+            let isLast = Int(status.deliveryCount) + 1 >= rules.deliveryCountLimit
+            let portion = isLast ? 1 : portion(of: count, status)
             if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
             guard count > 0 else { break }
 
             let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
+            if lockCounts[holder.session] == nil { paces.begin(holder.session, at: time.instant) }
             ready.remove(offsets)
-            setLock(offsets, holder, deliveryCount, at: time)
+            setLock(offsets, Lock(holder: holder, deadline: time.instant, deliveryCount: deliveryCount, isAlone: isLast), at: time)
             if let last = taken.ranges.last, last.offsets.upperBound == offsets.lowerBound, last.deliveryCount == deliveryCount,
                 last.offsets.length < allowance.rangeSize
             {
@@ -251,26 +264,25 @@ package struct Dispatcher {
                 taken.ranges.append((offsets, deliveryCount))
             }
             tally.delivered += count
-            (allowance.records, allowance.hasAcquired, next) = (
-                portion == nil ? allowance.records - Int(count) : 0, true, offsets.upperBound
-            )
+            allowance.take(Int(count), isExclusive: portion != nil)
+            next = offsets.upperBound
             if portion != nil { break }
         }
         return next > batch.lowerBound
     }
 
-    /// How many of these records a fetch gets, with no others, because one of them may crash its worker; nil if they are not suspect.
+    /// How many of these records a fetch gets, with no others, because one of them may fail the rest; nil if they are not suspect.
     private func portion(of count: Int64, _ status: RecordStatus) -> Int64? {
-        let (deliveries, threshold) = (Int(status.deliveryCount), max(2, (rules.deliveryCountLimit + 1) / 2))
-        guard status.phase == .abandoned, deliveries >= threshold else { return nil }
-        return deliveries + 1 >= rules.deliveryCountLimit ? 1 : max(1, count / 2)
+        status.deliveryCount >= max(2, (rules.deliveryCountLimit + 1) / 2) ? max(1, count / 2) : nil
     }
 
-    private mutating func setLock(_ offsets: Range<Int64>, _ holder: LockHolder, _ deliveryCount: Int16, at time: DeliveryTime) {
-        let deadline = time.instant + rules.lockDuration
-        locks.set(offsets, to: Lock(holder: holder, deadline: deadline, deliveryCount: deliveryCount))
-        lockCounts[holder.session, default: 0] += offsets.length
-        nextExpiry = Instant.earliest(nextExpiry, deadline)
+    /// Gives the lock a new deadline.
+    private mutating func setLock(_ offsets: Range<Int64>, _ lock: Lock, at time: DeliveryTime) {
+        var lock = lock
+        lock.deadline = time.instant + rules.lockDuration
+        locks.set(offsets, to: lock)
+        lockCounts[lock.holder.session, default: 0] += offsets.length
+        nextExpiry = Instant.earliest(nextExpiry, lock.deadline)
     }
 
     private mutating func unlock(_ offsets: Range<Int64>, of holder: LockHolder) {
@@ -321,10 +333,14 @@ package struct Dispatcher {
     /// Call it right after the plan's changes were proposed.
     package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
         for change in plan.changes { settling.insert(change.offsets) }
+        if let session = plan.held.first?.lock.holder.session {
+            let count = plan.changes.reduce(0) { $0 + $1.offsets.count }
+            paces.noteFinished(count, by: session, lockDuration: rules.lockDuration, at: time.instant)
+        }
         for (offsets, lock, kind) in plan.held {
             unlock(offsets, of: lock.holder)
             switch kind {
-            case .renew: setLock(offsets, lock.holder, lock.deliveryCount, at: time)
+            case .renew: setLock(offsets, lock, at: time)
             case .undelivered: reconsider(offsets, state, at: time)
             case .accept: tally.accepted += offsets.length
             case .release: tally.released += offsets.length
@@ -336,12 +352,14 @@ package struct Dispatcher {
     /// Frees the records of a session that has ended, without a back-off.
     package mutating func release(session: UInt64, at time: DeliveryTime) {
         abandon(backsOff: false, at: time) { $0.holder.session == session }
+        paces.remove(session)
     }
 
     private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {
         let jitter = backsOff ? Double.random(in: 0...1, using: &random) : nil
         for run in locks.runs.filter({ hasEnded($0.value) }) {
             unlock(run.range, of: run.value.holder)
+            paces.noteExpiry(of: run.value.holder.session)
             tally.abandoned += run.range.length
             settle(RecordChange(offsets: run.range, status: retry(.abandoned, of: run.value, jitter: jitter, at: time)))
         }
@@ -354,7 +372,7 @@ package struct Dispatcher {
 
     /// - Parameter jitter: nil for no back-off.
     private func retry(_ phase: RecordStatus.Phase, of lock: Lock, jitter: Double?, at time: DeliveryTime) -> RecordStatus {
-        guard lock.deliveryCount < rules.deliveryCountLimit else { return failure(.exhausted, of: lock) }
+        if lock.isAlone, lock.deliveryCount >= rules.deliveryCountLimit { return failure(.exhausted, of: lock) }
         let wait = jitter.map { rules.wait(afterDelivery: lock.deliveryCount, jitter: $0) } ?? 0
         // The wall clock is rounded down.
         return RecordStatus(due: wait > 0 ? time.milliseconds + wait + 1 : 0, deliveryCount: lock.deliveryCount, phase: phase)

@@ -76,6 +76,58 @@ import Testing
         #expect(queue.description.failed == 1)
     }
 
+    @Test(arguments: [2, 3, 5]) func aWorkerThatReleasesWholePollsLosesOnlyTheBadRecord(limit: Int) throws {
+        let queue = TestQueue(records: 40, batchSize: 40) { $0.deliveryCountLimit = limit }
+        for _ in 0..<100 {
+            let offsets = try queue.fetch()
+            try queue.acknowledge(offsets, offsets.contains(13) ? .release : .accept)
+        }
+        #expect(queue.dispatcher.tally.accepted == 39)
+        #expect(queue.state.failed.runs.map(\.range) == [13..<14])
+    }
+
+    @Test func aLoweredDeliveryLimitFailsNoRecordThatWasDeliveredWithOthers() throws {
+        let queue = TestQueue(records: 2)
+        try queue.acknowledge(queue.fetch(), .release)
+        try queue.fetch()
+        queue.configure { $0.deliveryCountLimit = 2 }
+        try queue.acknowledge([0, 1], .release)
+        #expect(try queue.fetch() == [0])
+        try queue.acknowledge([0], .release)
+        #expect(queue.description.failed == 1 && queue.description.lag == 1)
+    }
+
+    @Test(arguments: [false, true]) func aLastDeliveryFromAnotherNodeSharesNoResponse(comesFirst: Bool) {
+        var allowance = FetchAllowance(records: 500, bytes: 1000)
+        let kept = [comesFirst, !comesFirst].map { allowance.charge(records: 1, bytes: 100, isAlone: $0) }
+        #expect(kept == [1, 0])
+    }
+
+    @Test func aFetchGetsWhatItsWorkerFinishesInHalfTheLock() throws {
+        let queue = TestQueue(records: 2000, batchSize: 2000) { $0.lockDuration = .seconds(16) }
+        var sizes: [Int] = []
+        for _ in 0..<4 {
+            let offsets = try queue.fetch(max: 500, isStrict: false)
+            sizes.append(offsets.count)
+            queue.milliseconds += Int64(offsets.count) * 1000 / 64
+            try queue.acknowledge(offsets, .accept)
+        }
+        #expect(sizes == [32, 256, 512, 512])
+        #expect(try queue.fetch(by: 2, max: 100).count == 100, "a strict limit is the worker's choice")
+    }
+
+    @Test func aWorkerWhoseLockHasExpiredStartsAgainWithOneRecord() throws {
+        let queue = TestQueue(records: 100, batchSize: 100)
+        var sizes: [Int] = []
+        for _ in 0..<4 {
+            let offsets = try queue.fetch(isStrict: false)
+            sizes.append(offsets.count)
+            queue.milliseconds += Int64(offsets.count) * 4000
+            if offsets.count < 8 { try queue.acknowledge(offsets, .accept) }
+        }
+        #expect(sizes == [32, 1, 3, 3])
+    }
+
     @Test func aRetryOrAnUnwrittenDeadLetterBlocksOnlyItsKey() throws {
         let queue = TestQueue(keys: "abab--ab") { ($0.backoff, $0.writesDeadLetters) = (.seconds(1), true) }
         #expect(try queue.fetch() == [0, 1, 4, 5])
