@@ -164,7 +164,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -227,7 +227,7 @@ groups:
             kind!~"limit_reached",
             kind!~"certificate_ends",
             kind!~"registry_unavailable",
-            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled",
+            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user",
             kind!~"rebalance_stuck",

@@ -84,4 +84,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.
+    public static let publishingPositions = FeatureLevel(15)
 }

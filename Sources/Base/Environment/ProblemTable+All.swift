@@ -46,6 +46,7 @@ extension NodeProblem.Kind {
         archiveAhead,
         restoreIncomplete,
         publishingStalled,
+        publishingSkipped,
         deadLettersStalled,
         mirrorSourceDown,
         mirrorStalled,

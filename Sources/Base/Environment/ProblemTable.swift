@@ -135,6 +135,9 @@ extension NodeProblem.Kind {
     /// Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker and filer. The
     /// problem names the last error. Alert: MartletBackgroundWorkFailing.
     package static let publishingStalled = Self("publishing_stalled", .degraded, mayStop: .anyNode)
+    /// Records were deleted before SeaweedMQ had stored them, so its topic may lack them. Remedy: Raise the topic's retention. Then clear
+    /// the problem with `martlet topics publishing TOPIC --accept-loss --execute`. Alert: MartletBackgroundWorkFailing.
+    package static let publishingSkipped = Self("publishing_skipped", .degraded, mayStop: .anyNode)
     /// A share group's dead letters cannot be written. Their records stay unfinished. Remedy: Create the dead-letter topic with
     /// `errors.deadletterqueue.group.enable=true`, or fix the reported cause. Alert: MartletDeadLettersStalled.
     package static let deadLettersStalled = Self("dead_letters_stalled", .warning, mayStop: .anyNode)

@@ -22,6 +22,12 @@ public struct PublishedPartition: Hashable, Sendable {
     public var partition: Int32
     /// The topic's number of partitions.
     public var partitionCount: Int32
+    /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 replaces this
+    /// generation, and no other, if it has too few partitions.
+    public var generation: Int64?
+
+    /// `NAMESPACE/NAME`
+    public var destination: String { "\(namespace)/\(topic)" }
 
     public init(namespace: String, topic: String, partition: Int32, partitionCount: Int32) {
         (self.namespace, self.topic, self.partition, self.partitionCount) = (namespace, topic, partition, partitionCount)
@@ -40,8 +46,11 @@ public struct PublishedRecord: Hashable, Sendable {
     }
 }
 
-/// Reports the progress of sent records.
+/// Reports the progress of a stream.
 public enum PublishingEvent: Hashable, Sendable {
+    /// The first event, unless the stream breaks. A target topic gets a new generation when it is recreated or its partition count changes.
+    /// `isEmpty` says that the target partition has no records on disk.
+    case opened(generation: Int64, isEmpty: Bool)
     /// All records before this offset have arrived, and may still be lost.
     case taken(before: Int64)
     /// The other system has all records before this offset on disk.

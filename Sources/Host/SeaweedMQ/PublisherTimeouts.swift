@@ -19,6 +19,8 @@ struct PublisherTimeouts: Sendable {
     var storing = TimeAmount.seconds(60)
     /// The interval for polling the filer.
     var looking = TimeAmount.seconds(1)
+    /// The interval for checking that an open stream's topic was not deleted or recreated.
+    var checking = TimeAmount.seconds(10)
     /// The calls on one connection, after which another is opened. A broker allows 1,000, and each partition's call stays open.
     var callsPerConnection = 500
     /// Concurrent requests to the filer, each on a connection of its own. Further requests wait.

@@ -1,5 +1,7 @@
 """Topics that SeaweedFS's message queue has, too, record by record."""
 
+import json
+import re
 import time
 from collections.abc import Callable
 
@@ -35,6 +37,38 @@ def test_every_record_arrives_in_order_whichever_process_is_killed() -> None:
 def test_seaweedmqs_own_subscriber_reads_records_with_their_times() -> None:
     weed()
     run_isolated(__file__, "isolated_subscriber")
+
+
+def test_a_changed_destination_gets_all_records() -> None:
+    weed()
+    run_isolated(__file__, "isolated_destinations")
+
+
+def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
+    node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})
+    topics = ["grown", "renamed", "deleted"]
+
+    def produce(topic: str, partition: int) -> None:
+        Confluent(node.address).produce(topic, partition, [Record(b"%d" % number) for number in range(10 * partition, 10 * partition + 10)])
+
+    def await_published(destination: str, partitions: int) -> None:
+        wanted = [{b"%d" % number for number in range(10 * partition, 10 * partition + 10)} for partition in range(partitions)]
+        until(f"{destination} has all records", lambda: [{v for _, v in found} for found in queue.read("kafka", destination)] == wanted, pause=0.3)
+
+    for topic in topics:
+        node.martlet("topics", "create", topic, "--partitions", "2", "--config", f"seaweedmq.topic=kafka/{topic}")
+        produce(topic, 0)
+        produce(topic, 1)
+    for topic in topics:
+        until(f"{topic} is published", lambda topic=topic: positions(node, topic) == [(10, 0), (10, 0)], pause=0.3)
+
+    node.martlet("topics", "alter", "grown", "--partitions", "3")
+    produce("grown", 2)
+    node.martlet("topics", "alter", "renamed", "--config", "seaweedmq.topic=kafka/other")
+    queue.shell("fs.rm -r /topics/kafka/deleted")
+    await_published("grown", 3)
+    await_published("other", 2)
+    await_published("deleted", 2)
 
 
 def isolated_subscriber(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
@@ -116,3 +150,29 @@ def test_stalled_publishing_is_a_health_problem(new_node: Callable[..., Node]) -
     assert "SeaweedMQ has stored no record of partition orders-0" in node.martlet("doctor", status=1)
     Confluent(node.address).delete_topic("orders")
     until("the problem is cleared", lambda: "all is well" in node.martlet("cluster", "status", status=None), pause=0.5)
+
+
+def test_records_that_are_deleted_before_they_are_published_are_a_problem_until_the_loss_is_accepted(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    node.martlet("topics", "create", "orders", "--partitions", "1")
+    assert "is not published" in node.martlet("topics", "publishing", "orders", status=1)
+    node.martlet("topics", "alter", "orders", "--config", "seaweedmq.topic=kafka/orders")
+    node.martlet("produce", "orders", stdin="a\nb\nc\n")
+    assert "expected 0 to 3" in node.martlet("topics", "publishing", "orders", "--to-offset", "4", "--execute", status=1)
+    # A reset returns when the position is logged.
+    node.martlet("topics", "publishing", "orders", "--to-offset", "1", "--execute")
+    node.martlet("topics", "delete-records", "orders", "--all", "--execute")
+    until("the loss is reported", lambda: "up to 2 records of partition orders-0" in node.martlet("cluster", "status", status=None), pause=0.3)
+    assert "add --execute" in node.martlet("topics", "publishing", "orders", "--accept-loss")
+    assert positions(node, "orders") == [(3, 2)]
+    remedy = re.search(r"`martlet\s+(topics\s+publishing\s[^`]+)`", node.martlet("doctor", status=1))
+    assert remedy
+    node.martlet(*remedy[1].split())
+    assert positions(node, "orders") == [(3, 0)]
+    until("the problem is cleared", lambda: "all is well" in node.martlet("cluster", "status", status=None), pause=0.3)
+
+
+def positions(node: Node, topic: str) -> list[tuple[int, int]]:
+    """The position and the number of skipped records of each partition."""
+    shown, _ = json.JSONDecoder().raw_decode(node.martlet("topics", "publishing", topic, "--output", "json"))
+    return [(row["position"], row["skipped"]) for row in shown["partitions"]]

@@ -31,6 +31,7 @@ class SeaweedQueue:
             "broker": [weed(), "mq.broker", *broker],
             "agent": [weed(), "mq.agent", "-ip=127.0.0.1", f"-port={self.agent_port}", f"-broker={self.broker}"],
         }
+        self.master = f"127.0.0.1:{master}"
         self.processes: dict[str, subprocess.Popen] = {}
 
     @property
@@ -81,6 +82,12 @@ class SeaweedQueue:
         for name in list(self.processes):
             self.kill(name)
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def shell(self, line: str) -> str:
+        """What a command of `weed shell` prints."""
+        command = [weed(), "shell", f"-master={self.master}", f"-filer={self.filer}"]
+        done = subprocess.run(command, input=line + "\n", cwd=self.directory, capture_output=True, text=True, timeout=DEADLINE, check=True)
+        return done.stdout + done.stderr
 
     def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
         """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.

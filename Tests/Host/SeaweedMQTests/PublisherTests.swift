@@ -9,10 +9,11 @@ private struct Listener {
     let stream: any PublishingStream
     private var events: AsyncStream<PublishingEvent>.Iterator
 
-    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, topic: String = "b") {
+    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, topic: String = "b", generation: Int64? = nil) {
         let (events, reported) = AsyncStream.makeStream(of: PublishingEvent.self)
         self.events = events.makeAsyncIterator()
-        let partition = PublishedPartition(namespace: "a", topic: topic, partition: partition, partitionCount: count)
+        var partition = PublishedPartition(namespace: "a", topic: topic, partition: partition, partitionCount: count)
+        partition.generation = generation
         stream = publisher.open(partition) { event in
             reported.yield(event)
             // Nothing follows: a test that waits for more is to fail, not to hang.
@@ -24,8 +25,11 @@ private struct Listener {
         stream.send(offsets.map { PublishedRecord(offset: $0, timestamp: 0, key: nil, value: ByteBuffer(string: "value \($0)")) })
     }
 
+    mutating func first() async -> PublishingEvent? { await events.next() }
+
     mutating func next(where isWanted: (PublishingEvent) -> Bool) async -> PublishingEvent? {
         while let event = await events.next() {
+            if case .opened = event { continue }
             if isWanted(event) { return event }
             if case .broken = event { return event }
         }
@@ -95,6 +99,35 @@ private struct Listener {
     var listener = Listener(seaweed.publisher(), 0, of: 3)
     #expect(await listener.reason()?.contains("a.b has 2 partitions, not 3") == true)
     #expect(seaweed.disk.withLock { $0.makings } == 0)
+}
+
+@Test func onlyTheGenerationThatWasPublishedToIsReplacedForAddedPartitions() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    seaweed.disk.withLock { $0.ranges = [0] }
+    let (publisher, old) = (seaweed.publisher(), seaweed.disk.withLock { $0.generation })
+    var stranger = Listener(publisher, 0, generation: old - 1)
+    #expect(await stranger.reason()?.contains("a.b has 1 partitions, not 2") == true)
+    var added = Listener(publisher, 1)
+    var first = Listener(publisher, 0, generation: old)
+    #expect(await first.first() == .opened(generation: old + 1, isEmpty: true))
+    #expect(await added.first() == .opened(generation: old + 1, isEmpty: true))
+    #expect(seaweed.disk.withLock { $0.makings } == 1)
+}
+
+@Test(arguments: [false, true])
+func anIdleStreamBreaksWhenItsTopicIsDeleted(isRecreated: Bool) async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var patience = PublisherTimeouts.short
+    patience.checking = .milliseconds(20)
+    var listener = Listener(seaweed.publisher(patience))
+    let generation = seaweed.disk.withLock { $0.generation }
+    #expect(await listener.first() == .opened(generation: generation, isEmpty: true))
+    seaweed.disk.withLock { disk in
+        if isRecreated { disk.generation += 1 } else { disk.hasTopic = false }
+    }
+    #expect(await listener.reason() == "SeaweedMQ's topic a/b was deleted or recreated")
 }
 
 @Test(

@@ -29,6 +29,9 @@ final class StandIn: Sendable {
         var mood = Mood.well
         var hasTopic = true
         var leader = ""
+        /// Where the partitions begin. Not in order: nobody promises that.
+        var ranges: [Int32] = [1260, 0]
+        var generation: Int64 = 1_798_147_000_000_000_000
         var makings = 0
         var openings = 0
         /// By range's beginning: what is in memory, and the files.
@@ -153,16 +156,16 @@ private final class BrokerCall: ChannelInboundHandler {
                 if path.hasSuffix("ConfigureTopic") {
                     disk.hasTopic = true
                     disk.makings += 1
+                    if disk.ranges.count != 2 { (disk.ranges, disk.generation) = ([1260, 0], disk.generation + 1) }
                 }
                 guard disk.hasTopic else { return nil }
                 var answer = MQAssignments()
-                // Not in order: nobody promises that.
-                answer.assignments = [Int32(1260), 0].map { begin in
+                answer.assignments = disk.ranges.map { begin in
                     var assignment = MQAssignment()
                     assignment.leaderBroker = disk.leader
                     assignment.partition.ringSize = 2520
                     (assignment.partition.rangeStart, assignment.partition.rangeStop) = (begin, begin + 1260)
-                    assignment.partition.unixTimeNs = 1_798_147_000_000_000_000
+                    assignment.partition.unixTimeNs = disk.generation
                     return assignment
                 }
                 return answer

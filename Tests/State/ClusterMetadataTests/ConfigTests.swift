@@ -15,7 +15,7 @@ struct ConfigTests {
             guard let value = definition.defaultValue else { continue }
             #expect(try definition.normalized(value) == value, "\(definition.name)")
         }
-        #expect(TopicConfigs.all.count == 44)
+        #expect(TopicConfigs.all.count == 45)
         #expect(TopicConfigs.all.allSatisfy { topic in topic.brokerName.map { BrokerConfigs.definition($0) != nil } ?? true })
     }
 
@@ -27,7 +27,7 @@ struct ConfigTests {
             ("compression.type", "GZIP"), ("compression.gzip.level", "0"), ("compression.lz4.level", "18"), ("preallocate", "yes"),
             ("min.cleanable.dirty.ratio", "1.5"), ("min.cleanable.dirty.ratio", "nan"), ("min.insync.replicas", "0"),
             ("leader.replication.throttled.replicas", "1:x"), ("leader.replication.throttled.replicas", "*,1:1"),
-            ("message.timestamp.type", "createtime"),
+            ("message.timestamp.type", "createtime"), ("seaweedmq.reset", "7"), ("seaweedmq.reset", "7:0=-1"),
         ])
     func refused(name: String, value: String) throws {
         let problem = try #require(TopicConfigs.validate(key: name, value: value))

@@ -1,4 +1,5 @@
 import ArchiveFormat
+import Environment
 import NIOCore
 import RecordLog
 import Testing
@@ -60,6 +61,19 @@ import Testing
         let aborted = [AbortedSpan(producerID: 8, firstOffset: 6, markerOffset: 30)]
         expect(.archive(.noteArchived(segment, aborted: aborted)), isEncodedAs: Self.bytes(kind: 5, value: 3, payload: payload))
         #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 3, payload: payload)) == nil)
+    }
+
+    @Test func aPublishingPositionKeepsItsBytes() {
+        let position = PublishingPosition(destination: "a/b", generation: nil, offset: 7, skipped: 2, resetID: 9)
+        var payload = ByteBuffer()
+        payload.writeMultipleIntegers(Int64.min, Int64(7), Int64(2), Int64(9), UInt16(3))
+        payload.writeString("a/b")
+        expect(.publishing(.move(position)), isEncodedAs: Self.bytes(kind: 16, value: 0, payload: payload))
+
+        var image = PartitionImage()
+        image.publishing = PublishingProgress(position)
+        image.requireFeatureLevel(.publishingPositions)
+        #expect(PartitionImage(decoding: image.encoded(at: .first)) == image)
     }
 
     @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {

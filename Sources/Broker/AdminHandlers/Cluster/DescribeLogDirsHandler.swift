@@ -10,7 +10,7 @@ import Storage
 /// - v1: throttle time. v2: flexible. v3: a top-level error code.
 /// - v4: size and free bytes of the volume (KIP-827).
 /// - v5: whether the directory is cordoned (KIP-1066). It is while the node is being decommissioned, and so gets no new replicas.
-/// - On request: compaction progress (`IncludeCompaction`, a Martlet extension).
+/// - On request: the progress of compaction and of publishing (`IncludeCompaction` and `IncludePublishing`, Martlet extensions).
 struct DescribeLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule.logDirsOfAllNodes
@@ -34,7 +34,8 @@ struct DescribeLogDirsHandler: RequestHandler {
                 })
         }
         LogDirSurvey(
-            of: asked(message), withCompaction: message.includeCompaction, runtime: runtime, localNode: localNode, partitions: partitions
+            of: asked(message), withCompaction: message.includeCompaction, withPublishing: message.includePublishing, runtime: runtime,
+            localNode: localNode, partitions: partitions
         ) {
             topics in
             runtime.runOnLane(work: { VolumeSpace.read(in: $0) }, done: { respond(topics, $0, request) })

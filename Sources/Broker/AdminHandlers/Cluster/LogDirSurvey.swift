@@ -26,6 +26,7 @@ final class LogDirSurvey {
     private let localNode: LocalNode
     private let partitions: PartitionClient
     private let withCompaction: Bool
+    private let withPublishing: Bool
     private let done: (Topics) -> Void
     private var asked: ArraySlice<Requested>
     /// The next partition of the first topic in `asked`.
@@ -33,10 +34,10 @@ final class LogDirSurvey {
     private var topics: Topics = []
 
     init(
-        of asked: [Requested], withCompaction: Bool, runtime: CoreRuntime, localNode: LocalNode, partitions: PartitionClient,
-        done: @escaping (Topics) -> Void
+        of asked: [Requested], withCompaction: Bool, withPublishing: Bool, runtime: CoreRuntime, localNode: LocalNode,
+        partitions: PartitionClient, done: @escaping (Topics) -> Void
     ) {
-        (self.asked, self.withCompaction, self.done) = (asked[...], withCompaction, done)
+        (self.asked, self.withCompaction, self.withPublishing, self.done) = (asked[...], withCompaction, withPublishing, done)
         (self.runtime, self.partitions) = (runtime, partitions)
         self.localNode = localNode
     }
@@ -88,6 +89,11 @@ final class LogDirSurvey {
             partition.dirtyBytes = compaction.dirtyBytes
             partition.compactedBytes = compaction.savedBytes
             partition.compactedAtMs = compaction.last?.milliseconds ?? -1
+        }
+        if withPublishing, let publishing = usage.publishing {
+            partition.publishedOffset = publishing.offset
+            partition.skippedOffsets = publishing.skipped
+            partition.publishingResetId = publishing.resetID
         }
         topics[topics.count - 1].partitions.append(partition)
     }

@@ -13,12 +13,16 @@ struct PublishedLog {
     /// The offset after the last record that was sent; nil if none was.
     private var sentEnd: Int64?
     private var storedEnd: Int64
+    /// The ranges of offsets that were deleted before they were read, and that ``skippedEarlier`` does not count yet.
+    private var gaps: [Range<Int64>] = []
+    private var skippedEarlier: Int64
     var isReading = false
 
     /// The maximum number of bytes in flight. It is enough for a fast network.
     private static let bytesMax = 4 << 20
 
-    init(from offset: Int64) { (next, storedEnd) = (offset, offset) }
+    /// - Parameter skipped: the number of earlier offsets that were deleted before they were published.
+    init(from offset: Int64, skipped: Int64 = 0) { (next, storedEnd, skippedEarlier) = (offset, offset, skipped) }
 
     /// - Parameter share: this partition's share of the node's memory, in bytes.
     func hasRoom(within share: Int) -> Bool { bytes < min(share, Self.bytesMax) }
@@ -26,6 +30,16 @@ struct PublishedLog {
     /// Records below this offset need not be sent again. Once all sent records are stored, it also skips the markers and aborted records
     /// after them.
     var stored: Int64 { storedEnd >= sentEnd ?? storedEnd ? next : storedEnd }
+
+    /// The number of offsets below ``stored`` that were deleted before they were published.
+    var skipped: Int64 { gaps.reduce(skippedEarlier) { $0 + ($1.upperBound <= stored ? Int64($1.count) : 0) } }
+
+    /// Continues at the log start offset, if the next records are deleted.
+    mutating func skip(to logStart: Int64) {
+        guard logStart > next else { return }
+        gaps.append(next..<logStart)
+        next = logStart
+    }
 
     /// Records that the log has been read up to `next`, and its records sent.
     /// - Parameter end: the offset after the last record sent; nil if the read had none.
@@ -43,5 +57,8 @@ struct PublishedLog {
         pieces.removeFirst(count)
     }
 
-    mutating func store(before offset: Int64) { storedEnd = max(storedEnd, offset) }
+    mutating func store(before offset: Int64) {
+        storedEnd = max(storedEnd, offset)
+        while let gap = gaps.first, gap.upperBound <= storedEnd { skippedEarlier += Int64(gaps.removeFirst().count) }
+    }
 }

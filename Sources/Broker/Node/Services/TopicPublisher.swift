@@ -6,7 +6,7 @@ import Storage
 /// Forwards the committed records of the partitions that this core leads to another system (`seaweedmq.topic`).
 ///
 /// The leader sends the records in order, and logs in the partition how far the target has stored them. The next leader resumes from that
-/// offset, so no record is skipped, and some may be sent twice.
+/// offset, so no record is skipped, and some may be sent twice. A new or recreated target starts at the log start offset.
 final class TopicPublisher: CoreService {
     private static let interval: Duration = .seconds(1)
     /// A new leader waits this long for the previous leader's stream to end. A SeaweedMQ broker (4.18, 4.44) crashes if one publisher's
@@ -42,17 +42,43 @@ final class TopicPublisher: CoreService {
     private func beginRound(at now: Instant) {
         nextRound = now + Self.interval
         partitions = context.engine.published
-        for partition in partitions {
-            guard let stream = streams[partition.group] else { continue }
-            partition.publishing.notePublished(to: stream.log.stored)
-            // The target topic has another name, or the topic has more partitions.
-            if partition.target != stream.target { closeStream(partition.group) }
-        }
+        for partition in partitions where partition.publishing.isActive { updatePosition(of: partition) }
         let groups = Set(partitions.map(\.group))
         for group in streams.keys.sorted() where !groups.contains(group) { closeStream(group) }
         pauses = pauses.filter { groups.contains($0.key) }
         ledSince = ledSince.filter { groups.contains($0.key) }
         reportStalls(at: now)
+        reportSkipped()
+    }
+
+    private func updatePosition(of partition: Partition) {
+        let (group, publishing) = (partition.group, partition.publishing)
+        if let stream = streams[group], stream.target.partitionCount != partition.target?.partitionCount {
+            // Partition 0 is about to replace the target's partitions. The streams of all nodes must end before that.
+            ledSince[group] = nil
+            closeStream(group)
+        }
+        if publishing.isOutdated {
+            closeStream(group)
+            pauses[group] = nil
+            return publishing.applySettings()
+        }
+        guard let stream = streams[group] else { return publishing.noteDeleted() }
+        if let log = stream.log { publishing.notePublished(to: log.stored, skipped: log.skipped) } else { publishing.noteDeleted() }
+        if stream.target != partition.target || stream.log != nil && publishing.lacksPosition { closeStream(group) }
+    }
+
+    private func reportSkipped() {
+        let affected = partitions.filter { $0.publishing.isActive && $0.publishing.position?.skipped ?? 0 > 0 }
+        let problem = affected.first.map { first in
+            let (topic, others) = (first.settings.topicName, affected.count == 1 ? "" : ", as were records of \(affected.count - 1) more")
+            return NodeProblem(
+                .publishingSkipped,
+                "up to \(first.publishing.position?.skipped ?? 0) records of \(first.name) were deleted before SeaweedMQ had stored them"
+                    + others,
+                remedy: "raise the topic's retention, then run `martlet topics publishing \(topic) --accept-loss --execute`")
+        }
+        context.problems.set("skipped publishing on core \(context.index)", problem)
     }
 
     private func reportStalls(at now: Instant) {
@@ -74,25 +100,39 @@ final class TopicPublisher: CoreService {
             return closeStream(group)
         }
         if streams[group] == nil { openStream(partition, at: now) }
+        guard let stream = streams[group] else { return }
+        if stream.log == nil { start(stream, of: partition) }
+        guard stream.log?.isReading == false else { return }
+        stream.log?.skip(to: partition.logStart)
         // All partitions that wait for a slow target together hold at most a sixteenth of the memory for records.
         let share = max(
             1, context.limits.memory.bytesMax / 16 / context.environment.cores.coreCount / max(1, streams.count))
-        guard let (number, log) = streams[group].map({ ($0.number, $0.log) }), !log.isReading, log.hasRoom(within: share),
-            log.next < partition.lastStableOffset
-        else { return }
-        streams[group]?.log.isReading = true
-        // Skip the records that retention has deleted in the meantime.
-        let next = max(log.next, partition.logStart)
+        guard let next = stream.log?.next, next < partition.lastStableOffset, stream.log?.hasRoom(within: share) == true else { return }
+        stream.log?.isReading = true
         var request = ReadRequest(offset: next, bytesMax: min(share, Self.pieceBytesMax), atLeastOneBatch: true)
         request.committedOnly = true
+        let number = stream.number
         context.engine.read(request, from: group) { [weak self] read in self?.decodeAndSend(read, from: next, of: group, number) }
+    }
+
+    /// The first offset depends on the target that the stream has found.
+    private func start(_ stream: PublishedStream, of partition: Partition) {
+        guard let found = stream.found, stream.target == partition.target,
+            let position = partition.publishing.start(inGeneration: found.generation, isEmpty: found.isEmpty)
+        else { return }
+        stream.log = PublishedLog(from: position.offset, skipped: position.skipped)
+        if let former = stream.formerGeneration, former != found.generation {
+            context.environment.log(
+                .info, "SeaweedMQ's topic \(position.destination) was recreated: publishing \(partition.name) from its start")
+        }
     }
 
     private func openStream(_ partition: Partition, at now: Instant) {
         let group = partition.group
         let begun = ledSince[group] ?? now
         ledSince[group] = begun
-        guard now >= begun + Self.takeoverDelay, now >= pauses[group]?.until ?? now, let published = partition.target
+        guard now >= begun + Self.takeoverDelay, now >= pauses[group]?.until ?? now, !partition.publishing.isOutdated,
+            let target = partition.target
         else { return }
         guard let publisher = context.configuration.publisher else {
             return pause(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
@@ -100,9 +140,10 @@ final class TopicPublisher: CoreService {
         let number = nextNumber
         nextNumber += 1
         let inbox = context.inbox
+        var published = target
+        published.generation = partition.publishing.position?.generation
         let stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
-        streams[group] = PublishedStream(
-            number: number, target: published, stream: stream, log: PublishedLog(from: partition.publishing.publishedTo))
+        streams[group] = PublishedStream(number: number, target: target, formerGeneration: published.generation, stream: stream)
     }
 
     private func decodeAndSend(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
@@ -120,8 +161,8 @@ final class TopicPublisher: CoreService {
             switch records {
             case .failure(let failure): failStream(group, "its records cannot be read: \(failure.cause)")
             case .success(let found):
-                streams[group]?.log.isReading = false
-                streams[group]?.log.advance(
+                streams[group]?.log?.isReading = false
+                streams[group]?.log?.advance(
                     to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
                 if !found.records.isEmpty { streams[group]?.stream.send(found.records) }
                 if let partition = context.engine.partition(group) { publish(partition, at: context.environment.clock.now) }
@@ -132,11 +173,12 @@ final class TopicPublisher: CoreService {
     private func handle(_ event: PublishingEvent, of group: RaftGroupID, _ number: Int) {
         guard streams[group]?.number == number else { return }
         switch event {
+        case .opened(let generation, let isEmpty): streams[group]?.found = (generation, isEmpty)
         case .taken(let offset):
-            streams[group]?.log.take(before: offset)
-            if context.configuration.mutant == .publishedTooEarly { streams[group]?.log.store(before: offset) }
+            streams[group]?.log?.take(before: offset)
+            if context.configuration.mutant == .publishedTooEarly { streams[group]?.log?.store(before: offset) }
         case .stored(let offset):
-            streams[group]?.log.store(before: offset)
+            streams[group]?.log?.store(before: offset)
             pauses[group] = nil
         case .broken(let reason): failStream(group, reason)
         }
@@ -144,7 +186,9 @@ final class TopicPublisher: CoreService {
 
     /// Closes a stream after a failure. The records that the target has not stored are sent again later.
     private func failStream(_ group: RaftGroupID, _ reason: String) {
-        if let log = streams[group]?.log { context.engine.partition(group)?.publishing.notePublished(to: log.stored) }
+        if let log = streams[group]?.log, let publishing = context.engine.partition(group)?.publishing {
+            publishing.notePublished(to: log.stored, skipped: log.skipped)
+        }
         closeStream(group)
         pause(group, reason)
     }
@@ -162,12 +206,21 @@ final class TopicPublisher: CoreService {
 }
 
 /// The stream of one partition to the other system.
-private struct PublishedStream {
+private final class PublishedStream {
     /// Distinguishes its events from late events of an earlier stream.
     let number: Int
     let target: PublishedPartition
+    /// The target's generation as it was logged when the stream was opened.
+    let formerGeneration: Int64?
     let stream: any PublishingStream
-    var log: PublishedLog
+    /// nil until the stream is open.
+    var found: (generation: Int64, isEmpty: Bool)?
+    /// nil until the stream's first position is logged.
+    var log: PublishedLog?
+
+    init(number: Int, target: PublishedPartition, formerGeneration: Int64?, stream: any PublishingStream) {
+        (self.number, self.target, self.formerGeneration, self.stream) = (number, target, formerGeneration, stream)
+    }
 }
 
 private struct PublishingPause {

@@ -71,6 +71,11 @@ final class FilerClient {
         listPage(directory, query: "limit=1&namePattern=\(Self.escaped("*.parquet"))").map { !$0.entries.isEmpty }
     }
 
+    /// Whether a partition's directory has a log file or a Parquet file. Their names begin with a year, and so sort before the others.
+    func hasRecords(_ directory: String) -> EventLoopFuture<Bool> {
+        listPage(directory, query: "limit=1").map { $0.entries.first?.name.first?.isNumber ?? false }
+    }
+
     /// Whether there is a file.
     func has(_ path: String) -> EventLoopFuture<Bool> { get(Self.escaped(path), range: 0..<1).map { $0 != nil } }
 

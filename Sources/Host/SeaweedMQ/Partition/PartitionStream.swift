@@ -26,6 +26,7 @@ final class PartitionStream {
     private var records = SentRecords()
     private var reported: (taken: Int64?, stored: Int64?)
     private var timer: Scheduled<Void>?
+    private var topicCheck: Scheduled<Void>?
     /// The error of the last filer poll; nil if it succeeded.
     private var filerFailure: String?
     /// When a record was last acknowledged or stored, or when the wait for that began.
@@ -40,20 +41,28 @@ final class PartitionStream {
 
     private var isOpening: Bool { if case .opening = state { true } else { false } }
 
+    private var search: TopicSearch { TopicSearch(partition: partition, hub: hub, isWanted: { self.isOpening }) }
+
+    /// What all streams to the same target partition have in common.
+    private var identity: PublishedPartition {
+        PublishedPartition(namespace: partition.namespace, topic: partition.topic, partition: partition.partition, partitionCount: 0)
+    }
+
     func start() {
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        hub.whenFree(partition).flatMap {
-            let stream = own.value
-            return TopicSearch(partition: stream.partition, hub: stream.hub, isWanted: { stream.isOpening }).run()
+        hub.whenFree(identity).flatMap {
+            own.value.search.run()
         }.flatMap { place in
             own.value.hub.openings.run { own.value.greet(place) }.flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
                 let hub = own.value.hub
                 // Existing files are not from this stream, whatever their record numbers.
                 return hub.filer.list(place.directory, after: StoredMark.oldest(hub.clock.wallTime.milliseconds * 1_000_000))
             }.flatMap { files in own.value.lastStoredTime(of: place, files).map { (place, files, $0) } }
+        }.flatMap { (place: PublishTarget, files: [MQListing.Entry], lastStored: Int64?) in
+            own.value.hub.filer.hasRecords(place.directory).map { (place, files, lastStored, $0) }
         }.assumeIsolated().whenComplete { result in
             switch result {
-            case .success(let (place, files, lastStored)): self.begin(place, files, lastStored)
+            case .success(let (place, files, lastStored, hasRecords)): self.begin(place, files, lastStored, isEmpty: !hasRecords)
             case .failure(let error): self.fail("\(error)")
             }
         }
@@ -66,7 +75,7 @@ final class PartitionStream {
         self.greeted = greeted
         let connection = hub.connection(to: place.leader)
         let ended = hub.loop.makePromise(of: Void.self)
-        hub.note(ended.futureResult, of: partition)
+        hub.note(ended.futureResult, of: identity)
         let call = connection.call("PublishMessage") { [self] event in
             switch event {
             case .message(let message): note(message, from: connection)
@@ -100,11 +109,27 @@ final class PartitionStream {
         return hub.filer.lastEntry(of: buffer).map { $0?.timeNs }
     }
 
-    private func begin(_ place: PublishTarget, _ files: [MQListing.Entry], _ lastStored: Int64?) {
+    private func begin(_ place: PublishTarget, _ files: [MQListing.Entry], _ lastStored: Int64?, isEmpty: Bool) {
         guard case .opening(let waiting) = state, let call else { return }
         let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max(), lastStored: lastStored)
         state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.fresh, files: files)))
+        events(.opened(generation: place.partition.unixTimeNs, isEmpty: isEmpty))
         send(waiting)
+        scheduleCheck(of: place)
+    }
+
+    /// All streams check at the same times, so that those of a topic share their requests.
+    private func scheduleCheck(of place: PublishTarget) {
+        guard case .open = state else { return }
+        let interval = UInt64(hub.patience.checking.nanoseconds)
+        let due = NIODeadline.uptimeNanoseconds((hub.loop.now.uptimeNanoseconds / interval + 1) * interval)
+        topicCheck = hub.loop.assumeIsolated().scheduleTask(deadline: due) {
+            self.search.isGone(place).assumeIsolated().whenComplete { result in
+                // A failed check is repeated. If records are waiting, the polls of the filer report its failure.
+                guard case .success(true) = result else { return self.scheduleCheck(of: place) }
+                self.fail("SeaweedMQ's topic \(self.partition.destination) was deleted or recreated")
+            }
+        }
     }
 
     // MARK: - Sending
@@ -228,6 +253,8 @@ final class PartitionStream {
         state = .ended
         timer?.cancel()
         timer = nil
+        topicCheck?.cancel()
+        topicCheck = nil
         greeted?.fail(CallFailure("the stream was closed"))
         greeted = nil
         guard let call else { return }

@@ -26,7 +26,7 @@ extension MQTopic {
     var directory: String { "/topics/\(namespace)/\(name)" }
 }
 
-/// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing.
+/// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing or needs more partitions.
 struct TopicSearch {
     let partition: PublishedPartition
     let hub: PublisherHub
@@ -34,6 +34,14 @@ struct TopicSearch {
     let isWanted: () -> Bool
 
     func run() -> EventLoopFuture<PublishTarget> { lookUp(until: loop.now + patience.searching) }
+
+    /// Whether the topic was deleted or recreated after a search had found this target. A broker does not end the streams of such a topic.
+    func isGone(_ target: PublishTarget) -> EventLoopFuture<Bool> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        return requestCurrentAssignments(hub.connection(to: target.leader))
+            .map { !$0.assignments.contains { $0.partition == target.partition } }
+            .flatMapError { _ in own.value.checkExistence().map { !$0 } }
+    }
 
     private var loop: any EventLoop { hub.loop }
     private var patience: PublisherTimeouts { hub.patience }
@@ -50,7 +58,7 @@ struct TopicSearch {
         }.flatMap { answer in
             let search = own.value
             do throws(CallFailure) {
-                if let answer, let place = try search.place(answer) { return search.loop.makeSucceededFuture(place) }
+                if let answer, let place = try search.place(answer, until: end) { return search.loop.makeSucceededFuture(place) }
                 guard search.isWanted() else { throw CallFailure("the stream was closed") }
                 guard search.loop.now < end else { throw CallFailure("SeaweedMQ has no broker for \(search.name)") }
             } catch { return search.loop.makeFailedFuture(error) }
@@ -58,12 +66,39 @@ struct TopicSearch {
         }
     }
 
+    /// Partition 0 first changes the topic, if it has to.
     private func requestAssignments(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
-        hub.lookups.result(for: topic.directory) {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let broker = NIOLoopBound(broker, eventLoop: loop)
+        return requestCurrentAssignments(broker.value).flatMap { found in
+            own.value.mustChange(found) ? own.value.make(broker.value) : own.value.loop.makeSucceededFuture(found)
+        }
+    }
+
+    /// A broker caches a deleted topic for 30 s, so the filer must confirm that the topic exists.
+    private func requestCurrentAssignments(_ broker: BrokerConnection) -> EventLoopFuture<MQAssignments> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        return hub.lookups.result(for: topic.directory) {
             var request = MQLookupRequest()
             request.topic = topic
-            return broker.ask("LookupTopicBrokers", request).map { (answer: MQAssignments) in answer.inOrder }
+            return broker.ask("LookupTopicBrokers", request).flatMap { (answer: MQAssignments) -> EventLoopFuture<MQAssignments> in
+                own.value.checkExistence().flatMapThrowing { exists in
+                    guard exists else { throw CallFailure("it knows the topic \(own.value.name), but the filer has no such topic") }
+                    return answer.inOrder
+                }
+            }
         }
+    }
+
+    private func checkExistence() -> EventLoopFuture<Bool> {
+        hub.topicChecks.result(for: topic.directory) { hub.filer.has("\(topic.directory)/topic.conf") }
+    }
+
+    /// SeaweedMQ cannot add partitions: it replaces them all with a new generation of empty ones. That is safe only for the generation that
+    /// this topic has been published to, because its records are then published again.
+    private func mustChange(_ found: MQAssignments) -> Bool {
+        guard partition.partition == 0, let first = found.assignments.first else { return false }
+        return found.assignments.count < Int(partition.partitionCount) && first.partition.unixTimeNs == partition.generation
     }
 
     /// A broker returns the same error for a missing topic and for an unreachable filer. Creating a topic that exists would orphan its
@@ -99,13 +134,14 @@ struct TopicSearch {
     }
 
     /// - Returns: nil if no broker has the partition yet.
-    private func place(_ response: MQAssignments) throws(CallFailure) -> PublishTarget? {
+    private func place(_ response: MQAssignments, until end: NIODeadline) throws(CallFailure) -> PublishTarget? {
         let all = response.assignments
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
-            // SeaweedMQ cannot add partitions: it would replace them all with empty ones.
+            // The publisher of partition 0 may be about to add the missing partitions.
+            if partition.partition != 0, all.count < Int(partition.partitionCount), loop.now < end { return nil }
             throw CallFailure(
-                "SeaweedMQ's topic \(name) has \(all.count) partitions, not \(partition.partitionCount), and cannot get more:"
-                    + " delete it there (weed shell: fs.rm -r \(topic.directory)), or publish to another namespace")
+                "SeaweedMQ's topic \(name) has \(all.count) partitions, not \(partition.partitionCount):"
+                    + " delete it there (weed shell: fs.rm -r \(topic.directory)), or set another seaweedmq.topic")
         }
         let found = all[Int(partition.partition)]
         return ServerAddress(found.leaderBroker).map { PublishTarget(topic: topic, partition: found.partition, leader: $0) }

@@ -16,6 +16,8 @@ public struct DescribeLogDirsRequest: RequestMessage {
     public var topics: [DescribableLogDirTopic]? = []
     /// v2+, tag 10000.
     public var includeCompaction: Bool = false
+    /// v2+, tag 10010.
+    public var includePublishing: Bool = false
 
     public init() {}
 
@@ -36,6 +38,8 @@ public struct DescribeLogDirsRequest: RequestMessage {
                 switch tag.number {
                 case 10000:
                     self.includeCompaction = try reader.bool()
+                case 10010:
+                    self.includePublishing = try reader.bool()
                 default: reader.skipTag()
                 }
                 try reader.closeTag(tag)
@@ -56,10 +60,17 @@ public struct DescribeLogDirsRequest: RequestMessage {
             var tags: UInt32 = 0
             let hasIncludeCompaction = version >= 2 && self.includeCompaction != false
             if hasIncludeCompaction { tags += 1 }
+            let hasIncludePublishing = version >= 2 && self.includePublishing != false
+            if hasIncludePublishing { tags += 1 }
             writer.tagCount(tags)
             if hasIncludeCompaction {
                 let mark = writer.beginTag(10000)
                 writer.bool(self.includeCompaction)
+                writer.endTag(mark)
+            }
+            if hasIncludePublishing {
+                let mark = writer.beginTag(10010)
+                writer.bool(self.includePublishing)
                 writer.endTag(mark)
             }
         }

@@ -131,6 +131,12 @@ extension DescribeLogDirsResponse {
         public var compactedBytes: Int64 = -1
         /// v2+, tag 10002.
         public var compactedAtMs: Int64 = -1
+        /// v2+, tag 10010.
+        public var publishedOffset: Int64 = -1
+        /// v2+, tag 10011.
+        public var skippedOffsets: Int64 = 0
+        /// v2+, tag 10012.
+        public var publishingResetId: Int64 = 0
 
         public init() {}
 
@@ -151,6 +157,12 @@ extension DescribeLogDirsResponse {
                         self.compactedBytes = try reader.int64()
                     case 10002:
                         self.compactedAtMs = try reader.int64()
+                    case 10010:
+                        self.publishedOffset = try reader.int64()
+                    case 10011:
+                        self.skippedOffsets = try reader.int64()
+                    case 10012:
+                        self.publishingResetId = try reader.int64()
                     default: reader.skipTag()
                     }
                     try reader.closeTag(tag)
@@ -173,6 +185,12 @@ extension DescribeLogDirsResponse {
                 if hasCompactedBytes { tags += 1 }
                 let hasCompactedAtMs = version >= 2 && self.compactedAtMs != -1
                 if hasCompactedAtMs { tags += 1 }
+                let hasPublishedOffset = version >= 2 && self.publishedOffset != -1
+                if hasPublishedOffset { tags += 1 }
+                let hasSkippedOffsets = version >= 2 && self.skippedOffsets != 0
+                if hasSkippedOffsets { tags += 1 }
+                let hasPublishingResetId = version >= 2 && self.publishingResetId != 0
+                if hasPublishingResetId { tags += 1 }
                 writer.tagCount(tags)
                 if hasDirtyBytes {
                     let mark = writer.beginTag(10000)
@@ -187,6 +205,21 @@ extension DescribeLogDirsResponse {
                 if hasCompactedAtMs {
                     let mark = writer.beginTag(10002)
                     writer.int64(self.compactedAtMs)
+                    writer.endTag(mark)
+                }
+                if hasPublishedOffset {
+                    let mark = writer.beginTag(10010)
+                    writer.int64(self.publishedOffset)
+                    writer.endTag(mark)
+                }
+                if hasSkippedOffsets {
+                    let mark = writer.beginTag(10011)
+                    writer.int64(self.skippedOffsets)
+                    writer.endTag(mark)
+                }
+                if hasPublishingResetId {
+                    let mark = writer.beginTag(10012)
+                    writer.int64(self.publishingResetId)
                     writer.endTag(mark)
                 }
             }

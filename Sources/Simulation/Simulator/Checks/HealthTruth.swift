@@ -21,6 +21,8 @@ struct HealthTruth {
         init?(_ problem: HealthProblem) {
             switch problem.kind {
             case .limitReached, .notArchived, .notCompacted, .registryUnavailable, .rebalanceStuck: return nil
+            // Retention may overtake publishing. `verifyPublished` checks the count.
+            case .publishingSkipped: return nil
             case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
             default: self = .node(problem.node ?? NodeID(-1), problem.kind.rawValue)

@@ -22,6 +22,9 @@ extension SimulatedWorld {
                 guard next == partition.highWatermark else {
                     throw SimulationFailure(.safety, "group \(partition.group): record \(next) was never published, or behind later ones")
                 }
+                if let position = partition.publishing.position, position.skipped > partition.logStart {
+                    throw SimulationFailure(.safety, "group \(partition.group) reports more skipped records than were deleted")
+                }
                 if next > partition.logStart { saw(.recordsPublished) }
             }
         }

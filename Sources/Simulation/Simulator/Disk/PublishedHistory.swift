@@ -8,6 +8,7 @@ final class PublishedHistory: Sendable {
         var inMemory: [Int64] = []
         /// How many times the buffer was lost. Each loss breaks the streams that were opened before it.
         var losses = 0
+        var generation: Int64 = 1
     }
 
     private struct State {
@@ -27,6 +28,16 @@ final class PublishedHistory: Sendable {
     func stored(of partition: PublishedPartition) -> [Int64] { state.withLock { $0.topics[partition]?.stored ?? [] } }
 
     func losses(of partition: PublishedPartition) -> Int { state.withLock { $0.topics[partition]?.losses ?? 0 } }
+
+    func generation(of partition: PublishedPartition) -> Int64 { state.withLock { $0.topics[partition]?.generation ?? 1 } }
+
+    /// Replaces the partition with an empty one. Its streams break with their next record.
+    func recreate(_ partition: PublishedPartition) {
+        state.withLock { state in
+            let old = state.topics[partition] ?? Topic()
+            state.topics[partition] = Topic(losses: old.losses + 1, generation: old.generation + 1)
+        }
+    }
 
     /// - Parameter losses: the loss count when the stream was opened.
     /// - Returns: false if the stream is broken.
@@ -60,7 +71,10 @@ struct SimulatedPublisher: RecordPublisher {
     let lane: any Lane
 
     func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream {
-        Stream(partition, history, lane, events)
+        let partition = PublishedPartition(
+            namespace: partition.namespace, topic: partition.topic, partition: partition.partition, partitionCount: partition.partitionCount)
+        events(.opened(generation: history.generation(of: partition), isEmpty: history.stored(of: partition).isEmpty))
+        return Stream(partition, history, lane, events)
     }
 
     private final class Stream: PublishingStream {

@@ -168,6 +168,8 @@ package struct TopicRestore: Sendable {
         var configs = entry.topic.configs
         // A rehearsal must not publish into the original's destination.
         if options.isReadOnly { configs[TopicConfigs.seaweedmqTopic.name] = nil }
+        // A restored topic is published from its start, even if it was archived during a reset.
+        configs[TopicConfigs.seaweedmqReset.name] = nil
         guard entry.topic.isArchived else { return configs }
         let highest: Int32 = parts.map { max($0.history.leaderEpoch, $0.laterEpoch) }.max() ?? 0
         var origin = ArchiveOrigin(topicID: entry.topic.id, epoch: highest + Self.epochGap)

@@ -1,3 +1,5 @@
+import Environment
+
 /// A constraint on a setting's values, in addition to its ``ConfigKind``.
 package enum ConfigRule: Hashable, Sendable {
     case any
@@ -18,6 +20,8 @@ package enum ConfigRule: Hashable, Sendable {
     case addressCounts
     /// A ``NamespacedName``, or the empty string.
     case namespacedName
+    /// A `PublishingReset`, or the empty string.
+    case publishingReset
 
     /// A description of the allowed values; nil if there is no constraint.
     var allowed: String? {
@@ -33,6 +37,7 @@ package enum ConfigRule: Hashable, Sendable {
         case .listOf(let values): "a comma-separated list of \(values.joined(separator: ", "))"
         case .throttledReplicas: "* or a comma-separated list of PARTITION:NODE"
         case .namespacedName: "NAMESPACE/NAME, each of letters, digits, dots, hyphens and underscores"
+        case .publishingReset: "ID:PARTITION=OFFSET,..."
         case .addressCounts: "a comma-separated list of ADDRESS:COUNT, for instance 10.0.0.1:200"
         }
     }
@@ -51,6 +56,7 @@ package enum ConfigRule: Hashable, Sendable {
         case .notEmpty: !text.isEmpty
         case .oneOf(let values): values.contains(text)
         case .namespacedName: text.isEmpty || NamespacedName(text) != nil
+        case .publishingReset: text.isEmpty || PublishingReset(text) != nil
         case .addressCounts: ConfigKind.list(text).allSatisfy { Self.addressCount($0) != nil }
         default: true
         }

@@ -108,6 +108,9 @@ extension TopicConfigs {
     package static let deadLetterGroupEnable = key(
         "errors.deadletterqueue.group.enable", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
         "Whether share groups may write their dead letters to this topic.")
+    package static let seaweedmqReset = key(
+        "seaweedmq.reset", .string, "", .publishingReset, broker: nil, isListedOnlyWhenSet: true,
+        "Moves the offsets from which partitions are published to SeaweedMQ. Set and removed by `martlet topics publishing`.")
     package static let seaweedmqTopic = key(
         "seaweedmq.topic", .string, "", .namespacedName, broker: nil, isListedOnlyWhenSet: true,
         "The SeaweedMQ topic to which records are also published, as NAMESPACE/NAME.")
@@ -130,7 +133,7 @@ extension TopicConfigs {
         minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
         segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
-        deadLetterGroupEnable.definition,
+        deadLetterGroupEnable.definition, seaweedmqReset.definition,
     ]
 
     static let withoutEffect: [Definition] = [

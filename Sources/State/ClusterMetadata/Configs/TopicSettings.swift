@@ -1,3 +1,5 @@
+package import Environment
+
 /// A topic's effective settings: its own values, or else the dynamic or static broker settings, or else the defaults.
 package struct TopicSettings: Hashable, Sendable {
     package enum Cleanup: Hashable, Sendable {
@@ -57,6 +59,8 @@ package struct TopicSettings: Hashable, Sendable {
     package var archiveOrigin: ArchiveOrigin?
     /// `seaweedmq.topic`; nil: the topic is not published.
     package var published: NamespacedName?
+    /// `seaweedmq.reset`
+    package var publishingReset: PublishingReset?
 
     /// - Parameter resolved: returns the text of a setting by name. A setting without a valid text has its key's default.
     package init(resolved: (String) -> String?) {
@@ -99,6 +103,7 @@ package struct TopicSettings: Hashable, Sendable {
         isArchived = value(TopicConfigs.remoteStorageEnable)
         archiveOrigin = ArchiveOrigin(value(TopicConfigs.archiveOrigin))
         published = NamespacedName(value(TopicConfigs.seaweedmqTopic))
+        publishingReset = PublishingReset(value(TopicConfigs.seaweedmqReset))
         archiveTakesRecords = !value(TopicConfigs.remoteLogCopyDisable)
         // -2 means the topic's total retention. A topic that is only compacted has none, whatever `retention.*` says.
         func local(_ key: TopicKey<Int64>, total: TopicKey<Int64>) -> Int64? {

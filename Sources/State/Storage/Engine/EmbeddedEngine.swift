@@ -140,8 +140,10 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func usage(of group: RaftGroupID) -> PartitionUsage? {
         guard let partition = partitions[group] else { return nil }
-        return PartitionUsage(
+        var usage = PartitionUsage(
             bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
             segments: partition.state.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
+        usage.publishing = partition.publishing.status
+        return usage
     }
 }

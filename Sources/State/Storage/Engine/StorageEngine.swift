@@ -250,6 +250,8 @@ package struct PartitionUsage: Sendable {
     package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
     package var archive: ArchiveReport?
+    /// nil if this node does not publish the partition.
+    package var publishing: PublishingStatus?
 
     package init(
         bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil,

@@ -60,7 +60,8 @@ package struct PartitionImage: Hashable, Sendable {
 extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
-        FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups, FeatureLevel.mirrors)
+        FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups, FeatureLevel.mirrors,
+        FeatureLevel.publishingPositions)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
@@ -68,6 +69,7 @@ extension PartitionImage {
         // A partition without share groups or a mirror keeps the format without their section.
         var level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
         if mirror.progress != nil { level = FeatureLevel.mirrors }
+        if publishing.position != nil { level = FeatureLevel.publishingPositions }
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
@@ -76,6 +78,7 @@ extension PartitionImage {
         archive.encode(into: &buffer, at: level)
         publishing.encode(into: &buffer, at: level)
         if level >= FeatureLevel.shareGroups { shares.encode(into: &buffer) }
+        if level > FeatureLevel.mirrors { buffer.writeInteger(UInt8(mirror.progress == nil ? 0 : 1)) }
         mirror.encode(into: &buffer)
         return buffer
     }
@@ -90,7 +93,8 @@ extension PartitionImage {
             let archive = PartitionArchive(reading: &bytes, at: level),
             let publishing = PublishingProgress(reading: &bytes, at: level),
             let shares = level >= FeatureLevel.shareGroups ? DeliveryTable(reading: &bytes) : DeliveryTable(),
-            let mirror = level >= FeatureLevel.mirrors ? MirrorSection(reading: &bytes) : MirrorSection(),
+            let mirrorCount: UInt8 = level > FeatureLevel.mirrors ? bytes.readInteger() : level == FeatureLevel.mirrors ? 1 : 0,
+            let mirror = mirrorCount == 1 ? MirrorSection(reading: &bytes) : MirrorSection(),
             bytes.readableBytes == 0
         else { return nil }
         featureLevel = level

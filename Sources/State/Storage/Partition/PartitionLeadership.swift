@@ -34,6 +34,8 @@ final class PartitionLeadership {
     var producers: PartitionProducers.LeaderState
     var retention: PartitionRetention.LeaderState
     var compaction = CompactionAgreement.Reports()
+    /// Whether a ``PublishingPosition`` is proposed and not yet applied.
+    var isMovingPosition = false
     /// The log end when the leadership began.
     let inheritedEnd: Int64
     /// nil until the partition uses tiered storage. The ``Partition`` owns it.

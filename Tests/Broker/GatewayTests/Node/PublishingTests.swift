@@ -31,6 +31,20 @@ struct PublishingTests {
         #expect(log.stored == 31)
     }
 
+    @Test func areCountedAsSkippedOnceThoseBeforeThemAreStored() {
+        var log = PublishedLog(from: 10, skipped: 1)
+        log.advance(to: 20, sent: 20, bytes: 1)
+        log.skip(to: 15)
+        log.skip(to: 25)
+        #expect(log.next == 25 && log.stored == 10 && log.skipped == 1)
+        log.store(before: 20)
+        #expect(log.stored == 25 && log.skipped == 6)
+        log.advance(to: 30, sent: 30, bytes: 1)
+        #expect(log.stored == 20 && log.skipped == 1)
+        log.store(before: 26)
+        #expect(log.stored == 26 && log.skipped == 6)
+    }
+
     @Test func stallWhenABacklogDoesNotShrink() {
         var stalls = PublishingStalls()
         func check(at second: Int, _ offsets: [Int64]) -> String? {

@@ -15,6 +15,6 @@ struct Topics: ParsableCommand {
             """,
         subcommands: [
             CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, ReassignPartitions.self, ListReassignments.self,
-            DeleteRecords.self, DeleteTopics.self,
+            TopicPublishing.self, DeleteRecords.self, DeleteTopics.self,
         ], aliases: ["topic"])
 }

@@ -1,8 +1,9 @@
 import Environment
-import NIOCore
 import Replication
 
 /// Records how far a partition is published to another system's topic, so that the next leader continues there.
+///
+/// Each ``PublishingPosition`` replaces the previous one and is derived from it, so the leader proposes one at a time.
 package struct PartitionPublishing {
     let partition: PartitionState
 
@@ -12,60 +13,100 @@ package struct PartitionPublishing {
             && partition.replica.featureLevel >= FeatureLevel.archive
     }
 
+    /// nil if none is logged yet, or if the logged one belongs to another destination.
+    package var position: PublishingPosition? {
+        progress.position.flatMap { $0.destination == partition.settings.published?.destination ? $0 : nil }
+    }
+
     /// The first offset that the other system is not known to have stored.
-    package var publishedTo: Int64 { max(partition.image.publishing.publishedTo, partition.logStart) }
+    package var publishedTo: Int64 { max(position == nil && progress.position != nil ? 0 : progress.publishedTo, partition.logStart) }
 
     /// The number of records from ``publishedTo`` on; nil if this node does not publish the partition.
     var unpublishedCount: Int64? { isActive ? partition.highWatermark - publishedTo : nil }
 
-    package func notePublished(to offset: Int64) {
-        guard offset > partition.image.publishing.publishedTo, partition.isLeading else { return }
-        partition.proposeQuietly(PublishingCommand.notePublished(to: offset))
-    }
-}
-
-/// The log entry that advances ``PublishingProgress``.
-enum PublishingCommand: PartitionCommand {
-    struct WriteKey { fileprivate init() {} }
-
-    /// The other system has stored the records below the offset. Since `FeatureLevel.archive`.
-    case notePublished(to: Int64)
-
-    private static let kind: UInt8 = 8
-
-    init?(_ frame: CommandFrame) {
-        guard frame.kind == Self.kind, !frame.hasPayload else { return nil }
-        self = .notePublished(to: frame.value)
+    /// nil if this node does not publish the partition.
+    var status: PublishingStatus? {
+        isActive ? PublishingStatus(offset: publishedTo, skipped: position?.skipped ?? 0, resetID: progress.position?.resetID ?? 0) : nil
     }
 
-    private var offset: Int64 {
-        switch self {
-        case .notePublished(let offset): offset
+    /// Whether the topic's settings move the position. No stream may run until ``applySettings()`` has logged that.
+    package var isOutdated: Bool { requiredPosition != nil }
+
+    private var progress: PublishingProgress { partition.image.publishing }
+
+    private var logsPositions: Bool { progress.position != nil || partition.replica.featureLevel >= FeatureLevel.publishingPositions }
+
+    /// The position after a change of the destination, or after a reset; nil if there is neither.
+    private var requiredPosition: PublishingPosition? {
+        guard logsPositions, let published = partition.settings.published else { return nil }
+        var next = position ?? firstPosition(in: published.destination)
+        if let reset = partition.settings.publishingReset, reset.id > next.resetID,
+            let offset = reset.offsets[partition.settings.place.partition]
+        {
+            next.offset = max(partition.logStart, min(offset, partition.lastStableOffset))
+            next.skipped = 0
+            next.resetID = reset.id
+            return next
         }
+        // An offset from an earlier feature level names no destination. Only an open stream can tell whether it still holds.
+        let isInherited = progress.position == nil && progress.publishedTo > 0
+        return position == nil && !isInherited ? next : nil
     }
 
-    var frame: CommandFrame { CommandFrame(kind: Self.kind, value: offset) }
+    private func firstPosition(in destination: String) -> PublishingPosition {
+        PublishingPosition(destination: destination, offset: partition.logStart, resetID: progress.position?.resetID ?? 0)
+    }
 
-    func replay(in partition: PartitionState) {
-        partition[publishing: WriteKey()].publishedTo = max(partition.image.publishing.publishedTo, offset)
-        partition.requireFeatureLevel(FeatureLevel.archive)
+    package func applySettings() {
+        if let requiredPosition { propose(requiredPosition) }
+    }
+
+    /// Where a stream starts that has found this generation of the destination.
+    /// - Parameter isEmpty: whether the destination has no records of the partition.
+    /// - Returns: nil until that position is logged. Call it again then.
+    package func start(inGeneration generation: Int64, isEmpty: Bool) -> PublishingPosition? {
+        guard let destination = partition.settings.published?.destination, !isOutdated, partition.leadership?.isMovingPosition == false
+        else { return nil }
+        var start = firstPosition(in: destination)
+        if let position {
+            if position.generation ?? generation == generation { start = position }
+        } else if !isEmpty {
+            start.offset = publishedTo
+        }
+        start.generation = generation
+        if start == position || !logsPositions { return start }
+        propose(start)
+        return nil
+    }
+
+    /// - Parameter skipped: the new value of ``PublishingPosition/skipped``.
+    package func notePublished(to offset: Int64, skipped: Int64) {
+        guard offset > progress.publishedTo, partition.isLeading else { return }
+        guard logsPositions else { return partition.proposeQuietly(PublishingCommand.notePublished(to: offset)) }
+        guard var next = position else { return }
+        (next.offset, next.skipped) = (offset, skipped)
+        propose(next)
+    }
+
+    /// Counts the records that were deleted while no stream was running.
+    package func noteDeleted() {
+        guard let position else { return }
+        notePublished(to: partition.logStart, skipped: position.skipped + partition.logStart - position.offset)
+    }
+
+    /// A stream that began before the cluster logged positions must start again, to log one.
+    package var lacksPosition: Bool { logsPositions && position == nil }
+
+    private func propose(_ position: PublishingPosition) {
+        guard let leadership = partition.leadership, !leadership.isMovingPosition else { return }
+        leadership.isMovingPosition = true
+        partition.proposeQuietly(PublishingCommand.move(position)) { [weak leadership] in leadership?.isMovingPosition = false }
     }
 }
 
-/// The section of a partition's image that says how far it is published.
-struct PublishingProgress: Hashable, Sendable {
-    /// The other system has stored all records below this offset.
-    fileprivate(set) var publishedTo: Int64 = 0
-
-    init() {}
-
-    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
-        guard level >= FeatureLevel.archive else { return }
-        guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
-        publishedTo = offset
-    }
-
-    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
-        if level >= FeatureLevel.archive { buffer.writeInteger(publishedTo) }
-    }
+/// What `martlet topics publishing` shows of a partition. See ``PublishingPosition``.
+package struct PublishingStatus: Sendable {
+    package var offset: Int64
+    package var skipped: Int64
+    package var resetID: Int64
 }

@@ -1,0 +1,85 @@
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+import Node
+import Storage
+import Testing
+
+@testable import Simulator
+
+@Suite("The published offset belongs to a destination")
+struct PublishingPositionTests {
+    private func cluster(isOld: Bool = false) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster.archiving(isOld: isOld)
+        try cluster.createPartition(on: [1], configs: ["seaweedmq.topic": "kafka/a"])
+        try cluster.appendSingles(3)
+        return cluster
+    }
+
+    @Test func anotherOrRecreatedDestinationGetsAllRecordsAndAResetRepeatsThem() throws {
+        let cluster = try cluster()
+        try cluster.awaitPublished([0, 1, 2], in: "a")
+        try cluster.configurePublishing("seaweedmq.topic", "kafka/b")
+        try cluster.awaitPublished([0, 1, 2], in: "b")
+        cluster.world.published?.recreate(.named("b"))
+        try cluster.appendSingles(1)
+        try cluster.awaitPublished([0, 1, 2, 3], in: "b")
+        try cluster.configurePublishing("seaweedmq.reset", "5:0=2")
+        try cluster.awaitPublished([0, 1, 2, 3, 2, 3], in: "b")
+        #expect(cluster.position?.resetID == 5 && cluster.position?.generation == 2 && !cluster.reportsSkipped)
+    }
+
+    @Test(arguments: [false, true])
+    func anOffsetOfAnEarlierReleaseIsKeptUnlessTheDestinationIsEmpty(isEmpty: Bool) throws {
+        let cluster = try cluster(isOld: true)
+        try cluster.awaitPublished([0, 1, 2], in: "a")
+        try #require(cluster.position == nil)
+        if isEmpty { cluster.world.published?.recreate(.named("a")) }
+        try cluster.upgrade()
+        try cluster.run(until: "the position names its destination") { cluster.position?.generation != nil }
+        try cluster.appendSingles(1)
+        try cluster.awaitPublished([0, 1, 2, 3], in: "a")
+    }
+
+    @Test func deletedRecordsAreAProblemUntilAReset() throws {
+        let cluster = try cluster()
+        try cluster.run(until: "the position is logged") { cluster.position != nil }
+        // A new leader waits before it opens a stream.
+        try #require(cluster.position?.offset == 0)
+        let start: Result<Int64, StorageError> = try cluster.perform(on: 1) { core, done in
+            core.engine.deleteRecords(before: 2, in: cluster.partition, done: done)
+        }
+        try #require(try start.get() == 2)
+        try cluster.awaitPublished([2], in: "a")
+        #expect(cluster.position?.skipped == 2 && cluster.reportsSkipped)
+        try cluster.configurePublishing("seaweedmq.reset", "1:0=3")
+        try cluster.run(until: "the problem is cleared") { !cluster.reportsSkipped }
+    }
+}
+
+extension PublishedPartition {
+    fileprivate static func named(_ topic: String) -> Self { Self(namespace: "kafka", topic: topic, partition: 0, partitionCount: 1) }
+}
+
+extension ScriptedCluster {
+    fileprivate var position: PublishingPosition? { replica(on: 1)?.publishing.position }
+
+    fileprivate var reportsSkipped: Bool {
+        node(1).map { HealthVerdict($0.gateway.health.facts).problems.contains { $0.kind == .publishingSkipped } } ?? false
+    }
+
+    fileprivate func appendSingles(_ count: Int) throws {
+        for _ in 0..<count { _ = try append(.record(), on: 1).get() }
+    }
+
+    fileprivate func configurePublishing(_ name: String, _ value: String) throws {
+        try commit(.setTopicConfigs(topic: world.topics[0].id, [ConfigUpdate(name: name, value: value)]))
+    }
+
+    fileprivate func awaitPublished(_ offsets: [Int64], in topic: String) throws {
+        try run(until: "\(topic) has the offsets \(offsets), and that is logged") {
+            world.published?.stored(of: .named(topic)) == offsets && replica(on: 1)?.publishing.publishedTo == replica(on: 1)?.highWatermark
+        }
+    }
+}
