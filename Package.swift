@@ -210,7 +210,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", "Mirror", "MirrorLinks", bytes, deque, algorithms,
+                "SchemaRegistry", "Mirror", "MirrorLinks", "RecordFormats", bytes, deque, algorithms,
             ]),
         module(
             "AdminAPI",

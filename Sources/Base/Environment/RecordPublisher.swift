@@ -25,6 +25,10 @@ public struct PublishedPartition: Hashable, Sendable {
     /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 replaces this
     /// generation, and no other, if it has too few partitions.
     public var generation: Int64?
+    /// The columns of the target topic; nil if it gets raw values.
+    public var columns: [PublishedColumn]?
+    /// Whether ``generation`` may have other columns. Partition 0 then replaces them.
+    public var hasNewColumns = false
 
     /// `NAMESPACE/NAME`
     public var destination: String { "\(namespace)/\(topic)" }
@@ -40,10 +44,47 @@ public struct PublishedRecord: Hashable, Sendable {
     public var timestamp: Int64
     public var key: ByteBuffer?
     public var value: ByteBuffer?
+    /// The row that is published in place of the value, without its nulls; nil in the raw format.
+    public var fields: [PublishedField]?
 
     public init(offset: Int64, timestamp: Int64, key: ByteBuffer?, value: ByteBuffer?) {
         (self.offset, self.timestamp, self.key, self.value) = (offset, timestamp, key, value)
     }
+}
+
+/// The values of `seaweedmq.format`.
+public enum PublishingFormat: String, CaseIterable, Sendable {
+    /// The record's value.
+    case raw
+    /// A row with all parts of the record.
+    case envelope
+    /// The envelope, and the fields of the value's schema.
+    case columns
+}
+
+public struct PublishedColumn: Hashable, Sendable {
+    public enum Kind: String, Sendable { case boolean, long, double, bytes, string }
+
+    public var name: String
+    public var kind: Kind
+
+    public init(_ name: String, _ kind: Kind) { (self.name, self.kind) = (name, kind) }
+}
+
+/// A row's value in one ``PublishedColumn``.
+public struct PublishedField: Hashable, Sendable {
+    public enum Value: Hashable, Sendable {
+        case boolean(Bool)
+        case long(Int64)
+        case double(Double)
+        case bytes(ByteBuffer)
+        case string(String)
+    }
+
+    public var name: String
+    public var value: Value
+
+    public init(_ name: String, _ value: Value) { (self.name, self.value) = (name, value) }
 }
 
 /// Reports the progress of a stream.

@@ -159,6 +159,29 @@ package final class ParsedSchema: Sendable {
         }
     }
 
+    /// Empty unless the schema describes a record, a message or an object.
+    package var fields: [SchemaField] {
+        switch model {
+        case .avro(let schema): SchemaField.all(of: schema)
+        case .protobuf(_, let schema): SchemaField.all(of: schema)
+        case .json(let document, _): SchemaField.all(ofJSONSchema: document)
+        }
+    }
+
+    /// Converts a key or a value to the JSON that `RecordSchema` gives. ``validate(after:payload:within:)`` describes the parameters.
+    package func decode(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil) throws -> JSONValue {
+        var json = JSONWriter(workMax: (1 << 20) + 32 * (payload ?? framing).count)
+        switch model {
+        case .avro(let schema): try AvroReader.read(payload ?? framing, as: schema, into: &json)
+        case .json: return try JSONValue(parsing: payload ?? framing)
+        case .protobuf(_, let schema):
+            var input = PayloadReader(framing)
+            let types = try schema.candidates(at: &input) { try json.charge($0) }
+            try ProtoReader(schema: schema).read(payload ?? input.rest, asOneOf: types, into: &json)
+        }
+        return try JSONValue(parsing: ArraySlice(json.text.utf8))
+    }
+
     /// The name that `RecordNameStrategy` uses: Avro's full name, the message that the record's indexes name, or the JSON Schema's title.
     package func recordName(after framing: ArraySlice<UInt8>, within batch: BatchBudget? = nil) throws(FormatError) -> String? {
         switch model {

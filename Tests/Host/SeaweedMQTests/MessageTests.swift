@@ -94,3 +94,24 @@ func pieces(_ buffer: ByteBuffer, _ dice: inout Dice) -> [ByteBuffer] {
         #expect(ServerAddress(text) == nil, "\(text)")
     }
 }
+
+@Test func aRowIsEncodedAsARecordValue() throws {
+    var record = PublishedRecord(offset: 1, timestamp: 0, key: nil, value: ByteBuffer(string: "not sent"))
+    record.fields = [
+        PublishedField("a", .boolean(false)), PublishedField("b", .long(300)), PublishedField("c", .double(2)),
+        PublishedField("d", .bytes(ByteBuffer())), PublishedField("e", .string("x")),
+    ]
+    var buffer = ByteBuffer()
+    buffer.write(record, time: 1)
+    var reader = MessageReader()
+    reader.append(buffer)
+    let message = try #require(try reader.next())
+    let entries: [[UInt8]] = [
+        [10, 7, 10, 1, 97, 18, 2, 8, 0],
+        [10, 8, 10, 1, 98, 18, 3, 24, 172, 2],
+        [10, 14, 10, 1, 99, 18, 9, 41, 0, 0, 0, 0, 0, 0, 0, 64],
+        [10, 7, 10, 1, 100, 18, 2, 50, 0],
+        [10, 8, 10, 1, 101, 18, 3, 58, 1, 120],
+    ]
+    #expect(Array(try MQPublishRequest(serializedBytes: Array(buffer: message)).record.value) == Array(entries.joined()))
+}

@@ -15,7 +15,7 @@ struct ConfigTests {
             guard let value = definition.defaultValue else { continue }
             #expect(try definition.normalized(value) == value, "\(definition.name)")
         }
-        #expect(TopicConfigs.all.count == 45)
+        #expect(TopicConfigs.all.count == 46)
         #expect(TopicConfigs.all.allSatisfy { topic in topic.brokerName.map { BrokerConfigs.definition($0) != nil } ?? true })
     }
 
@@ -173,6 +173,17 @@ struct ConfigTests {
         #expect(image.topics["a"]?.configs == ["segment.ms": "8"])
         #expect(alter(&image, replacesAll: true) == nil)
         #expect(image.topics["a"]?.configs == [:])
+    }
+
+    @Test func aDestinationKeepsToRawValuesOrToRows() {
+        var image = Self.imageWithTopic(["seaweedmq.topic": "kafka/a"])
+        let (envelope, other) = (set("seaweedmq.format", "envelope"), set("seaweedmq.topic", "kafka/b"))
+        #expect(alter(&image, envelope, other) == .invalidConfig, "older nodes would publish raw values")
+        image.replay(.raiseFeatureLevel(.publishingPositions))
+        #expect(alter(&image, envelope) == .invalidConfig)
+        #expect(alter(&image, envelope, other) == nil)
+        #expect(alter(&image, set("seaweedmq.format", "columns")) == nil)
+        #expect(alter(&image, replacesAll: true, other) == .invalidConfig)
     }
 
     @Test("who replaces all settings of a node leaves its state alone")

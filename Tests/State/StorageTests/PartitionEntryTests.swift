@@ -64,9 +64,9 @@ import Testing
     }
 
     @Test func aPublishingPositionKeepsItsBytes() {
-        let position = PublishingPosition(destination: "a/b", generation: nil, offset: 7, skipped: 2, resetID: 9)
+        let position = PublishingPosition(destination: "a/b", generation: nil, offset: 7, skipped: 2, resetID: 9, layout: 4)
         var payload = ByteBuffer()
-        payload.writeMultipleIntegers(Int64.min, Int64(7), Int64(2), Int64(9), UInt16(3))
+        payload.writeMultipleIntegers(Int64.min, Int64(7), Int64(2), Int64(9), Int64(4), UInt16(3))
         payload.writeString("a/b")
         expect(.publishing(.move(position)), isEncodedAs: Self.bytes(kind: 16, value: 0, payload: payload))
 

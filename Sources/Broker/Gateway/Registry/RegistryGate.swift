@@ -85,7 +85,7 @@ package final class RegistryGate: Sendable {
         }
     }
 
-    func catchUp(done: @escaping @Sendable (Bool) -> Void) {
+    package func catchUp(done: @escaping @Sendable (Bool) -> Void) {
         guard let backend else { return done(false) }
         backend.catchUp(done: done)
     }

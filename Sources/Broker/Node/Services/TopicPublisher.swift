@@ -17,6 +17,7 @@ final class TopicPublisher: CoreService {
 
     private let context: CoreContext
     private let features: PartitionFeatures
+    private let layouts: RowLayouts
     private var partitions: [Partition] = []
     private var streams: [RaftGroupID: PublishedStream] = [:]
     /// When this node began to lead each partition.
@@ -30,6 +31,7 @@ final class TopicPublisher: CoreService {
     init(_ context: CoreContext, features: PartitionFeatures) {
         self.context = context
         self.features = features
+        layouts = RowLayouts(context: context)
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -65,7 +67,9 @@ final class TopicPublisher: CoreService {
         }
         guard let stream = streams[group] else { return publishing.noteDeleted() }
         if let log = stream.log { publishing.notePublished(to: log.stored, skipped: log.skipped) } else { publishing.noteDeleted() }
-        if stream.target != partition.target || stream.log != nil && publishing.lacksPosition { closeStream(group) }
+        if stream.target != partition.target || stream.log != nil && publishing.lacksPosition { return closeStream(group) }
+        if let format = stream.format, format.layout != layouts.layout(of: partition) { stream.isDraining = true }
+        if stream.isDraining, stream.log?.isReading != true, stream.log?.next ?? 0 <= publishing.publishedTo { closeStream(group) }
     }
 
     private func reportSkipped() {
@@ -91,7 +95,7 @@ final class TopicPublisher: CoreService {
         context.problems.set("publishing on core \(context.index)", problem)
     }
 
-    private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream.close() }
+    private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream?.close() }
 
     private func publish(_ partition: Partition, at now: Instant) {
         let group = partition.group
@@ -102,7 +106,7 @@ final class TopicPublisher: CoreService {
         if streams[group] == nil { openStream(partition, at: now) }
         guard let stream = streams[group] else { return }
         if stream.log == nil { start(stream, of: partition) }
-        guard stream.log?.isReading == false else { return }
+        guard stream.log?.isReading == false, !stream.isDraining else { return }
         stream.log?.skip(to: partition.logStart)
         // All partitions that wait for a slow target together hold at most a sixteenth of the memory for records.
         let share = max(
@@ -117,8 +121,8 @@ final class TopicPublisher: CoreService {
 
     /// The first offset depends on the target that the stream has found.
     private func start(_ stream: PublishedStream, of partition: Partition) {
-        guard let found = stream.found, stream.target == partition.target,
-            let position = partition.publishing.start(inGeneration: found.generation, isEmpty: found.isEmpty)
+        guard let found = stream.found, let layout = stream.format?.layout, stream.target == partition.target,
+            let position = partition.publishing.start(inGeneration: found.generation, isEmpty: found.isEmpty, layout: layout)
         else { return }
         stream.log = PublishedLog(from: position.offset, skipped: position.skipped)
         if let former = stream.formerGeneration, former != found.generation {
@@ -137,13 +141,24 @@ final class TopicPublisher: CoreService {
         guard let publisher = context.configuration.publisher else {
             return pause(group, "this node has no SeaweedMQ broker configured: set seaweedmq.broker as on the other nodes")
         }
-        let number = nextNumber
+        let position = partition.publishing.position
+        let stream = PublishedStream(number: nextNumber, target: target, formerGeneration: position?.generation)
         nextNumber += 1
-        let inbox = context.inbox
-        var published = target
-        published.generation = partition.publishing.position?.generation
-        let stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
-        streams[group] = PublishedStream(number: number, target: target, formerGeneration: published.generation, stream: stream)
+        streams[group] = stream
+        layouts.prepare(partition) { [weak self] prepared in
+            guard let self, streams[group] === stream else { return }
+            switch prepared {
+            case .failure(let failure): failStream(group, failure.cause)
+            case .success(let format):
+                var published = target
+                published.generation = position?.generation
+                published.columns = format.rows?.columns
+                published.hasNewColumns = format.layout != position?.layout
+                let (inbox, number) = (context.inbox, stream.number)
+                stream.format = format
+                stream.stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
+            }
+        }
     }
 
     private func decodeAndSend(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
@@ -153,21 +168,36 @@ final class TopicPublisher: CoreService {
         case .success(let read): outcome = read
         case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
         }
-        let limit = context.limits.recordLog.searchBytesMax
+        let (limit, rows) = (context.limits.recordLog.searchBytesMax, streams[group]?.format?.rows)
         context.gateway.runtime.runOnLane { _ in
-            Result { try CommittedRecords(outcome, from: offset, limit: limit) }.mapError { PublishingFailure(cause: "\($0)") }
+            Result { try CommittedRecords(outcome, from: offset, limit: limit, rows: rows) }.mapError { PublishingFailure(cause: "\($0)") }
         } done: { [weak self] records in
             guard let self, streams[group]?.number == number else { return }
             switch records {
             case .failure(let failure): failStream(group, "its records cannot be read: \(failure.cause)")
-            case .success(let found):
-                streams[group]?.log?.isReading = false
-                streams[group]?.log?.advance(
-                    to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
-                if !found.records.isEmpty { streams[group]?.stream.send(found.records) }
-                if let partition = context.engine.partition(group) { publish(partition, at: context.environment.clock.now) }
+            case .success(let found) where found.lacksSchema: sendUnlessColumnsChanged(found, of: group, number)
+            case .success(let found): send(found, of: group)
             }
         }
+    }
+
+    /// The missing schema may be newer than the stream's columns. The next stream then reads the records again.
+    private func sendUnlessColumnsChanged(_ found: CommittedRecords, of group: RaftGroupID, _ number: Int) {
+        layouts.awaitRegistry { [weak self] failure in
+            guard let self, let stream = streams[group], stream.number == number else { return }
+            if let failure { return failStream(group, failure.cause) }
+            if context.engine.partition(group).map(layouts.layout) == stream.format?.layout { return send(found, of: group) }
+            stream.log?.isReading = false
+            stream.isDraining = true
+        }
+    }
+
+    private func send(_ found: CommittedRecords, of group: RaftGroupID) {
+        guard let stream = streams[group], let partition = context.engine.partition(group) else { return }
+        stream.log?.isReading = false
+        stream.log?.advance(to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
+        if !found.records.isEmpty { stream.stream?.send(found.records) }
+        publish(partition, at: context.environment.clock.now)
     }
 
     private func handle(_ event: PublishingEvent, of group: RaftGroupID, _ number: Int) {
@@ -212,14 +242,18 @@ private final class PublishedStream {
     let target: PublishedPartition
     /// The target's generation as it was logged when the stream was opened.
     let formerGeneration: Int64?
-    let stream: any PublishingStream
+    /// Both are nil until the columns are known.
+    var format: RowLayouts.Prepared?
+    var stream: (any PublishingStream)?
     /// nil until the stream is open.
     var found: (generation: Int64, isEmpty: Bool)?
     /// nil until the stream's first position is logged.
     var log: PublishedLog?
+    /// The columns have changed. The stream reads no more, and ends when its records are stored, so that the next one repeats none.
+    var isDraining = false
 
-    init(number: Int, target: PublishedPartition, formerGeneration: Int64?, stream: any PublishingStream) {
-        (self.number, self.target, self.formerGeneration, self.stream) = (number, target, formerGeneration, stream)
+    init(number: Int, target: PublishedPartition, formerGeneration: Int64?) {
+        (self.number, self.target, self.formerGeneration) = (number, target, formerGeneration)
     }
 }
 
@@ -241,8 +275,4 @@ extension Partition {
         target?.partition = settings.place.partition
         return target
     }
-}
-
-private struct PublishingFailure: Error, Sendable {
-    var cause: String
 }

@@ -10,16 +10,55 @@ extension ByteBuffer {
         // SeaweedMQ's subscribers, SQL and Parquet files skip records without a key, so use the offset as the key.
         let key = record.key.flatMap { $0.readableBytes > 0 ? $0 : nil } ?? ByteBuffer(string: String(record.offset))
         let value = record.value ?? ByteBuffer()
+        let valueSize = record.fields?.reduce(0) { $0 + Self.fieldSize(Self.entrySize($1)) } ?? value.readableBytes
         let time = UInt64(max(time, 0))
-        let length = Self.fieldSize(key) + (value.readableBytes > 0 ? Self.fieldSize(value) : 0) + 1 + Self.size(time)
+        let length = Self.fieldSize(key.readableBytes) + (valueSize > 0 ? Self.fieldSize(valueSize) : 0) + 1 + Self.size(time)
         let messageLength = 1 + Self.size(UInt64(length)) + length
         reserveCapacity(minimumWritableBytes: 5 + messageLength)
         writeMessageHead(length: messageLength)
         writeLength(length, field: 2)
         writeField(1, key)
-        if value.readableBytes > 0 { writeField(2, value) }
+        if valueSize > 0 { writeLength(valueSize, field: 2) }
+        if let fields = record.fields {
+            for field in fields { writeEntry(field) }
+        } else {
+            writeImmutableBuffer(value)
+        }
         writeInteger(UInt8(3 << 3))
         writeNumber(time)
+    }
+
+    /// A row is a `RecordValue`, whose field 1 maps names to messages of the type `Value`. That type has one field for each kind.
+    private mutating func writeEntry(_ field: PublishedField) {
+        writeLength(Self.entrySize(field), field: 1)
+        writeLength(field.name.utf8.count, field: 1)
+        writeString(field.name)
+        writeLength(Self.size(of: field.value), field: 2)
+        switch field.value {
+        case .boolean(let flag): writeMultipleIntegers(UInt8(1 << 3), UInt8(flag ? 1 : 0))
+        case .long(let number):
+            writeInteger(UInt8(3 << 3))
+            writeNumber(UInt64(bitPattern: number))
+        case .double(let number):
+            writeInteger(UInt8(5 << 3 | 1))
+            writeInteger(number.bitPattern, endianness: .little)
+        case .bytes(let bytes): writeField(6, bytes)
+        case .string(let text):
+            writeLength(text.utf8.count, field: 7)
+            writeString(text)
+        }
+    }
+
+    private static func entrySize(_ field: PublishedField) -> Int { fieldSize(field.name.utf8.count) + fieldSize(size(of: field.value)) }
+
+    private static func size(of value: PublishedField.Value) -> Int {
+        switch value {
+        case .boolean: 2
+        case .long(let number): 1 + size(UInt64(bitPattern: number))
+        case .double: 9
+        case .bytes(let bytes): fieldSize(bytes.readableBytes)
+        case .string(let text): fieldSize(text.utf8.count)
+        }
     }
 
     private mutating func writeField(_ field: UInt8, _ content: ByteBuffer) {
@@ -41,7 +80,7 @@ extension ByteBuffer {
         writeInteger(UInt8(rest))
     }
 
-    private static func fieldSize(_ content: ByteBuffer) -> Int { 1 + size(UInt64(content.readableBytes)) + content.readableBytes }
+    private static func fieldSize(_ length: Int) -> Int { 1 + size(UInt64(length)) + length }
 
     private static func size(_ number: UInt64) -> Int { max(1, (64 - number.leadingZeroBitCount + 6) / 7) }
 }

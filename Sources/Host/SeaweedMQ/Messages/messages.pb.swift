@@ -172,17 +172,26 @@ nonisolated struct MQColumns: Sendable {
     fileprivate var _kind: MQColumns.Kind? = nil
   }
 
-  /// 6: bytes.
+  /// 0: bool, 3: int64, 5: double, 6: bytes, 7: string.
   nonisolated struct Kind: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
     // methods supported on all messages.
 
-    var scalar: Int32 = 0
+    var scalar: Int32 {
+      get {_scalar ?? 0}
+      set {_scalar = newValue}
+    }
+    /// Returns true if `scalar` has been explicitly set.
+    var hasScalar: Bool {self._scalar != nil}
+    /// Clears the value of `scalar`. Subsequent reads from it will return its default value.
+    mutating func clearScalar() {self._scalar = nil}
 
     var unknownFields = SwiftProtobuf.UnknownStorage()
 
     init() {}
+
+    fileprivate var _scalar: Int32? = nil
   }
 
   init() {}
@@ -642,21 +651,25 @@ nonisolated extension MQColumns.Kind: SwiftProtobuf.Message, SwiftProtobuf._Mess
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularInt32Field(value: &self.scalar) }()
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self._scalar) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.scalar != 0 {
-      try visitor.visitSingularInt32Field(value: self.scalar, fieldNumber: 1)
-    }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._scalar {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 1)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: MQColumns.Kind, rhs: MQColumns.Kind) -> Bool {
-    if lhs.scalar != rhs.scalar {return false}
+    if lhs._scalar != rhs._scalar {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

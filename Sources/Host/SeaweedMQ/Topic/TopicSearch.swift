@@ -26,7 +26,7 @@ extension MQTopic {
     var directory: String { "/topics/\(namespace)/\(name)" }
 }
 
-/// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing or needs more partitions.
+/// Looks up a partition's ``PublishTarget``, and creates the topic if it is missing. It also adds partitions and columns.
 struct TopicSearch {
     let partition: PublishedPartition
     let hub: PublisherHub
@@ -98,7 +98,10 @@ struct TopicSearch {
     /// this topic has been published to, because its records are then published again.
     private func mustChange(_ found: MQAssignments) -> Bool {
         guard partition.partition == 0, let first = found.assignments.first else { return false }
-        return found.assignments.count < Int(partition.partitionCount) && first.partition.unixTimeNs == partition.generation
+        let (count, isKnown) = (found.assignments.count, first.partition.unixTimeNs == partition.generation)
+        guard count == Int(partition.partitionCount) else { return count < Int(partition.partitionCount) && isKnown }
+        // With the same partition count, only the columns change.
+        return partition.columns != nil && (partition.hasNewColumns || !isKnown)
     }
 
     /// A broker returns the same error for a missing topic and for an unreachable filer. Creating a topic that exists would orphan its
@@ -127,9 +130,8 @@ struct TopicSearch {
         request.topic = topic
         request.partitionCount = partition.partitionCount
         // The raw record value. Without this column, SeaweedMQ parses values as its own messages when it writes Parquet files, and fails.
-        var value = MQColumns.Column()
-        (value.name, value.kind.scalar) = ("_value", 6)
-        request.columns.columns = [value]
+        let raw = PublishedColumn("_value", .bytes)
+        request.columns.columns = (partition.columns ?? [raw]).map(MQColumns.Column.init)
         return broker.ask("ConfigureTopic", request).map { (answer: MQAssignments) in answer.inOrder }
     }
 
@@ -145,6 +147,21 @@ struct TopicSearch {
         }
         let found = all[Int(partition.partition)]
         return ServerAddress(found.leaderBroker).map { PublishTarget(topic: topic, partition: found.partition, leader: $0) }
+    }
+}
+
+extension MQColumns.Column {
+    fileprivate init(_ column: PublishedColumn) {
+        self.init()
+        name = column.name
+        kind.scalar =
+            switch column.kind {
+            case .boolean: 0
+            case .long: 3
+            case .double: 5
+            case .bytes: 6
+            case .string: 7
+            }
     }
 }
 

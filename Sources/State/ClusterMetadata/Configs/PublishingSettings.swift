@@ -3,8 +3,18 @@ import Environment
 /// The constraints on a topic's settings for SeaweedMQ.
 enum PublishingSettings {
     static func problem(with configs: [String: String], at level: FeatureLevel) -> ConfigProblem? {
-        let name = TopicConfigs.seaweedmqReset.name
-        guard level < FeatureLevel.publishingPositions, configs[name] != nil else { return nil }
+        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name]
+        guard level < FeatureLevel.publishingPositions, let name = names.first(where: { configs[$0] != nil }) else { return nil }
         return ConfigProblem("\(name) can be set once every node is upgraded (martlet cluster status)")
+    }
+
+    /// SeaweedMQ cannot read or compact a topic that has both raw values and rows.
+    static func problem(with configs: [String: String], after former: [String: String]) -> ConfigProblem? {
+        let (topic, format) = (TopicConfigs.seaweedmqTopic, TopicConfigs.seaweedmqFormat)
+        let (destination, raw) = (topic.value(in: configs), PublishingFormat.raw.rawValue)
+        guard !destination.isEmpty, destination == topic.value(in: former),
+            (format.value(in: configs) == raw) != (format.value(in: former) == raw)
+        else { return nil }
+        return ConfigProblem("\(destination) has records in another format: to change \(format.name), also set another \(topic.name)")
     }
 }

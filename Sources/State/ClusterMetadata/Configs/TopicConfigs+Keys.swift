@@ -1,3 +1,4 @@
+import Environment
 import KafkaProtocol
 
 // The table of topic settings: keys for those that have an effect, and plain definitions for those that are only stored.
@@ -108,6 +109,9 @@ extension TopicConfigs {
     package static let deadLetterGroupEnable = key(
         "errors.deadletterqueue.group.enable", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
         "Whether share groups may write their dead letters to this topic.")
+    static let seaweedmqFormat = key(
+        "seaweedmq.format", .string, "raw", .oneOf(PublishingFormat.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
+        "What SeaweedMQ gets of a record: its value, an envelope with all its parts, or the envelope and the columns of its schema.")
     package static let seaweedmqReset = key(
         "seaweedmq.reset", .string, "", .publishingReset, broker: nil, isListedOnlyWhenSet: true,
         "Moves the offsets from which partitions are published to SeaweedMQ. Set and removed by `martlet topics publishing`.")
@@ -133,7 +137,7 @@ extension TopicConfigs {
         minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
         segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
-        deadLetterGroupEnable.definition, seaweedmqReset.definition,
+        deadLetterGroupEnable.definition, seaweedmqFormat.definition, seaweedmqReset.definition,
     ]
 
     static let withoutEffect: [Definition] = [

@@ -59,6 +59,8 @@ package struct TopicSettings: Hashable, Sendable {
     package var archiveOrigin: ArchiveOrigin?
     /// `seaweedmq.topic`; nil: the topic is not published.
     package var published: NamespacedName?
+    /// `seaweedmq.format`
+    package var publishingFormat: PublishingFormat
     /// `seaweedmq.reset`
     package var publishingReset: PublishingReset?
 
@@ -103,6 +105,7 @@ package struct TopicSettings: Hashable, Sendable {
         isArchived = value(TopicConfigs.remoteStorageEnable)
         archiveOrigin = ArchiveOrigin(value(TopicConfigs.archiveOrigin))
         published = NamespacedName(value(TopicConfigs.seaweedmqTopic))
+        publishingFormat = PublishingFormat(rawValue: value(TopicConfigs.seaweedmqFormat)) ?? .raw
         publishingReset = PublishingReset(value(TopicConfigs.seaweedmqReset))
         archiveTakesRecords = !value(TopicConfigs.remoteLogCopyDisable)
         // -2 means the topic's total retention. A topic that is only compacted has none, whatever `retention.*` says.

@@ -26,6 +26,7 @@ package struct PartitionSettings: Hashable, Sendable {
     package var archive: ArchiveSettings?
     /// The topic in another system that this partition is published to. The partition number is in `place`.
     package var published: PublishedPartition?
+    package var publishingFormat = PublishingFormat.raw
     package var publishingReset: PublishingReset?
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place: ArchivePlace

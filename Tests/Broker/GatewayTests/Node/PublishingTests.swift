@@ -70,6 +70,17 @@ struct PublishingTests {
         return try builder.finish()
     }
 
+    @Test func keepHeadersAndNullsInTheEnvelope() {
+        let binary = RecordHeader(name: ByteBuffer(string: "a"), value: ByteBuffer(bytes: [255, 0]))
+        let headers = [RecordHeader("a", "text"), RecordHeader("b", nil), binary]
+        let record = Record(offset: 7, timestamp: 9, key: ByteBuffer(), value: nil, headers: headers)
+        var lacksSchema = false
+        let fields = PublishedRows(partition: 2).fields(of: record, lacksSchema: &lacksSchema)
+        let json = #"[{"name":"a","value":"text"},{"name":"b","value":null},{"name":"a","hex":"ff00"}]"#
+        #expect(fields.map(\.name) == ["kafka_partition", "kafka_offset", "kafka_timestamp", "kafka_key", "kafka_headers"])
+        #expect(fields.map(\.value) == [.long(2), .long(7), .long(9), .bytes(ByteBuffer()), .string(json)])
+    }
+
     @Test func areThoseThatReadersOfCommittedOnesGet() throws {
         var bytes = ByteBuffer()
         for piece in [

@@ -64,7 +64,7 @@ package struct PartitionPublishing {
     /// Where a stream starts that has found this generation of the destination.
     /// - Parameter isEmpty: whether the destination has no records of the partition.
     /// - Returns: nil until that position is logged. Call it again then.
-    package func start(inGeneration generation: Int64, isEmpty: Bool) -> PublishingPosition? {
+    package func start(inGeneration generation: Int64, isEmpty: Bool, layout: Int64) -> PublishingPosition? {
         guard let destination = partition.settings.published?.destination, !isOutdated, partition.leadership?.isMovingPosition == false
         else { return nil }
         var start = firstPosition(in: destination)
@@ -73,7 +73,7 @@ package struct PartitionPublishing {
         } else if !isEmpty {
             start.offset = publishedTo
         }
-        start.generation = generation
+        (start.generation, start.layout) = (generation, layout)
         if start == position || !logsPositions { return start }
         propose(start)
         return nil

@@ -13,9 +13,11 @@ package struct PublishingPosition: Hashable, Sendable {
     package var skipped: Int64 = 0
     /// The id of the last `PublishingReset` that was applied; 0 if there was none.
     package var resetID: Int64
+    /// Identifies the columns that the last stream was opened with; 0 for raw values.
+    package var layout: Int64 = 0
 
     fileprivate func encode(into buffer: inout ByteBuffer) {
-        buffer.writeMultipleIntegers(generation ?? .min, offset, skipped, resetID)
+        buffer.writeMultipleIntegers(generation ?? .min, offset, skipped, resetID, layout)
         buffer.writeInteger(UInt16(destination.utf8.count))
         buffer.writeString(destination)
     }
@@ -23,11 +25,12 @@ package struct PublishingPosition: Hashable, Sendable {
 
 extension PublishingPosition {
     fileprivate init?(reading bytes: inout ByteBuffer) {
-        guard let (generation, offset, skipped, resetID) = bytes.readMultipleIntegers(as: (Int64, Int64, Int64, Int64).self),
+        guard let (generation, offset, skipped, resetID, layout) = bytes.readMultipleIntegers(as: (Int64, Int64, Int64, Int64, Int64).self),
             let length = bytes.readInteger(as: UInt16.self), let destination = bytes.readString(length: Int(length))
         else { return nil }
         self.init(
-            destination: destination, generation: generation == .min ? nil : generation, offset: offset, skipped: skipped, resetID: resetID)
+            destination: destination, generation: generation == .min ? nil : generation, offset: offset, skipped: skipped, resetID: resetID,
+            layout: layout)
     }
 }
 
