@@ -161,6 +161,7 @@ def test_records_that_are_deleted_before_they_are_published_are_a_problem_until_
     assert "expected 0 to 3" in node.martlet("topics", "publishing", "orders", "--to-offset", "4", "--execute", status=1)
     # A reset returns when the position is logged.
     node.martlet("topics", "publishing", "orders", "--to-offset", "1", "--execute")
+    until("the waiting records age", lambda: figure(node, "martlet_seaweedmq_oldest_waiting_seconds", "orders") > 0, pause=0.3)
     node.martlet("topics", "delete-records", "orders", "--all", "--execute")
     until("the loss is reported", lambda: "up to 2 records of partition orders-0" in node.martlet("cluster", "status", status=None), pause=0.3)
     assert "add --execute" in node.martlet("topics", "publishing", "orders", "--accept-loss")
@@ -169,6 +170,7 @@ def test_records_that_are_deleted_before_they_are_published_are_a_problem_until_
     assert remedy
     node.martlet(*remedy[1].split())
     assert positions(node, "orders") == [(3, 0)]
+    until("the loss is counted", lambda: figure(node, "martlet_seaweedmq_skipped_records_total", "orders") == 2, pause=0.3)
     until("the problem is cleared", lambda: "all is well" in node.martlet("cluster", "status", status=None), pause=0.3)
 
 

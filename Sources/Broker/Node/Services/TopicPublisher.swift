@@ -44,7 +44,10 @@ final class TopicPublisher: CoreService {
     private func beginRound(at now: Instant) {
         nextRound = now + Self.interval
         partitions = context.engine.published
-        for partition in partitions where partition.publishing.isActive { updatePosition(of: partition) }
+        for partition in partitions {
+            partition.publishing.noteWaiting(at: now)
+            if partition.publishing.isActive { updatePosition(of: partition) }
+        }
         let groups = Set(partitions.map(\.group))
         for group in streams.keys.sorted() where !groups.contains(group) { closeStream(group) }
         pauses = pauses.filter { groups.contains($0.key) }
@@ -125,6 +128,7 @@ final class TopicPublisher: CoreService {
             let position = partition.publishing.start(inGeneration: found.generation, isEmpty: found.isEmpty, layout: layout)
         else { return }
         stream.log = PublishedLog(from: position.offset, skipped: position.skipped)
+        partition.publishing.activity.noteStream(from: position)
         if let former = stream.formerGeneration, former != found.generation {
             context.environment.log(
                 .info, "SeaweedMQ's topic \(position.destination) was recreated: publishing \(partition.name) from its start")
@@ -196,6 +200,7 @@ final class TopicPublisher: CoreService {
         guard let stream = streams[group], let partition = context.engine.partition(group) else { return }
         stream.log?.isReading = false
         stream.log?.advance(to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
+        partition.publishing.activity.noteSent(found.records)
         if !found.records.isEmpty { stream.stream?.send(found.records) }
         publish(partition, at: context.environment.clock.now)
     }
@@ -209,6 +214,7 @@ final class TopicPublisher: CoreService {
             if context.configuration.mutant == .publishedTooEarly { streams[group]?.log?.store(before: offset) }
         case .stored(let offset):
             streams[group]?.log?.store(before: offset)
+            context.engine.partition(group)?.publishing.activity.noteStored(before: offset)
             pauses[group] = nil
         case .broken(let reason): failStream(group, reason)
         }

@@ -153,7 +153,7 @@ extension MetricsText {
         _ = writeOffsets(.partitionStart, names, survey, seriesMax) { $0.logStart }
         writeCompaction(survey, names, seriesMax)
         writeArchive(survey, names, seriesMax)
-        writeUnpublished(survey, names, seriesMax)
+        PublishingMetrics(survey, topics: names, seriesMax: seriesMax).write(to: &self)
         begin(.segments)
         add(survey.partitions.values.reduce(0) { $0 + $1.segments })
         // The start and end offset metrics omit the same number of series.
@@ -192,15 +192,6 @@ extension MetricsText {
         for topic in topics { add(topic.led.map(\.oldestWaiting.components.seconds).max() ?? 0, topic.name) }
         begin(.archiveFailing)
         for topic in topics { add(topic.led.count { $0.trouble != nil }, topic.name) }
-    }
-
-    private mutating func writeUnpublished(_ survey: Survey, _ names: [String], _ seriesMax: Int) {
-        begin(.unpublished)
-        let topics = names.lazy.compactMap { name -> (name: String, waiting: Int64)? in
-            let waiting = (survey.image.topics[name]?.partitions ?? []).compactMap { survey.partitions[$0.group]?.unpublished }
-            return waiting.isEmpty ? nil : (name, waiting.reduce(0, +))
-        }
-        for topic in topics.prefix(seriesMax) { add(topic.waiting, topic.name) }
     }
 
     /// Writes one offset for each partition that this node leads.

@@ -14,8 +14,8 @@ package struct PartitionReport: Sendable {
     package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
     package var archive: ArchiveReport?
-    /// The number of records that the target topic is not known to have stored; nil if this node does not publish the partition.
-    package var unpublished: Int64?
+    /// nil if the topic is not published.
+    package var publishing: PublishingReport?
 }
 
 extension EmbeddedEngine {
@@ -28,6 +28,6 @@ extension PartitionReport {
         self.init(
             group: partition.group, logStart: partition.logStart, logEnd: partition.highWatermark, bytes: partition.state.log.byteCount,
             segments: partition.state.log.segmentCount, isLeading: partition.isLeading, compaction: partition.compactionReport,
-            archive: partition.archiveReport, unpublished: partition.publishing.unpublishedCount)
+            archive: partition.archiveReport, publishing: partition.publishing.report)
     }
 }

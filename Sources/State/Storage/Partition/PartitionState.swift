@@ -27,6 +27,7 @@ final class PartitionState {
     var waiters = WaitList()
     var recentAppends = RecentAppends()
     var unarchived = UnarchivedTimes()
+    private(set) lazy var publishingActivity = PublishingActivity()
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
     /// Shared by all partitions of the core.

@@ -28,6 +28,9 @@ struct PublishingPositionTests {
         try cluster.configurePublishing("seaweedmq.reset", "5:0=2")
         try cluster.awaitPublished([0, 1, 2, 3, 2, 3], in: "b")
         #expect(cluster.position?.resetID == 5 && cluster.position?.generation == 2 && !cluster.reportsSkipped)
+        // One record was sent to the deleted topic, and so never stored.
+        let counts = try #require(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts)
+        #expect([counts.sent, counts.stored, counts.resent, counts.skipped] == [13, 12, 2, 0])
     }
 
     @Test(arguments: [false, true])

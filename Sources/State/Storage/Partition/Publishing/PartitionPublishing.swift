@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 import Replication
 
 /// Records how far a partition is published to another system's topic, so that the next leader continues there.
@@ -21,8 +21,20 @@ package struct PartitionPublishing {
     /// The first offset that the other system is not known to have stored.
     package var publishedTo: Int64 { max(position == nil && progress.position != nil ? 0 : progress.publishedTo, partition.logStart) }
 
-    /// The number of records from ``publishedTo`` on; nil if this node does not publish the partition.
-    var unpublishedCount: Int64? { isActive ? partition.highWatermark - publishedTo : nil }
+    package var activity: PublishingActivity { partition.publishingActivity }
+
+    /// nil if the topic is not published.
+    var report: PublishingReport? {
+        guard partition.settings.published != nil else { return nil }
+        var report = PublishingReport(counts: activity.counts)
+        guard isActive else { return report }
+        report.waiting = partition.highWatermark - publishedTo
+        if let since = activity.arrivals.since(publishedTo) { report.oldestWaiting = partition.environment.clock.now - since }
+        return report
+    }
+
+    /// Notes since when records have been waiting. Call it on every replica, once a second.
+    package func noteWaiting(at now: Instant) { activity.arrivals.note(end: partition.lastStableOffset, archivedEnd: publishedTo, at: now) }
 
     /// nil if this node does not publish the partition.
     var status: PublishingStatus? {
@@ -100,7 +112,11 @@ package struct PartitionPublishing {
     private func propose(_ position: PublishingPosition) {
         guard let leadership = partition.leadership, !leadership.isMovingPosition else { return }
         leadership.isMovingPosition = true
-        partition.proposeQuietly(PublishingCommand.move(position)) { [weak leadership] in leadership?.isMovingPosition = false }
+        let skipped = max(0, position.skipped - (progress.position?.skipped ?? 0))
+        partition.proposeQuietly(PublishingCommand.move(position)) { [weak leadership] in
+            leadership?.isMovingPosition = false
+            if progress.position == position { activity.counts.skipped += skipped }
+        }
     }
 }
 
