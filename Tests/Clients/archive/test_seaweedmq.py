@@ -12,8 +12,9 @@ from harness.archive import figure
 from harness.isolation import run_isolated
 from harness.load import ConfluentLoad, JavaLoad, payload
 from harness.node import Node
-from harness.queue import SeaweedQueue, field
+from harness.queue import SeaweedQueue, field, row
 from harness.records import Record
+from harness.schemas import REGISTRY, framed, register
 from harness.store import weed
 from harness.waiting import DEADLINE, until
 
@@ -39,13 +40,14 @@ def test_seaweedmqs_own_subscriber_reads_records_with_their_times() -> None:
     run_isolated(__file__, "isolated_subscriber")
 
 
-def test_a_changed_destination_gets_all_records() -> None:
+def test_a_changed_destination_gets_all_records_and_the_agent_reads_typed_rows() -> None:
     weed()
     run_isolated(__file__, "isolated_destinations")
 
 
 def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
-    node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})
+    node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer, **REGISTRY})
+    node.martlet("topics", "create", "typed", "--partitions", "1", "-c", "seaweedmq.topic=kafka/typed", "-c", "seaweedmq.format=columns")
     topics = ["grown", "renamed", "deleted"]
 
     def produce(topic: str, partition: int) -> None:
@@ -66,9 +68,30 @@ def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) ->
     produce("grown", 2)
     node.martlet("topics", "alter", "renamed", "--config", "seaweedmq.topic=kafka/other")
     queue.shell("fs.rm -r /topics/kafka/deleted")
+    check_typed_rows(node, queue)
     await_published("grown", 3)
     await_published("other", 2)
     await_published("deleted", 2)
+
+
+def check_typed_rows(node: Node, queue: SeaweedQueue) -> None:
+    """Registers the first schema of the topic `typed` while its stream is open."""
+    until("the topic has the envelope's columns", lambda: "kafka_offset" in queue.columns("kafka", "typed"), pause=0.3)
+    fields = [{"name": "item", "type": "string"}, {"name": "count", "type": ["null", "long"]}, {"name": "paid", "type": "boolean"}]
+    value = framed(register(node, "typed-value", json.dumps({"type": "record", "name": "Order", "fields": fields})), b"\x06tea\x02\x0e\x01")
+    now = int(time.time() * 1000)
+    records = [Record(value, headers=(("source", b"web"),), timestamp=now), Record(None, key=b"gone", timestamp=now + 1)]
+    Confluent(node.address).produce("typed", 0, records)
+    until("the rows are stored", lambda: positions(node, "typed") == [(2, 0)], pause=0.3)
+
+    rows = sorted((row(found) for _, found, _ in queue.subscribe("kafka", "typed", 2)), key=lambda found: found["kafka_offset"])
+    first = {"kafka_offset": 0, "kafka_timestamp": now, "kafka_has_key": 0, "kafka_has_value": 1, "kafka_value": value}
+    second = {"kafka_offset": 1, "kafka_timestamp": now + 1, "kafka_has_key": 1, "kafka_has_value": 0, "kafka_key": b"gone"}
+    assert rows == [
+        {**first, "kafka_partition": 0, "kafka_headers": b'[{"name":"source","value":"web"}]', "item": b"tea", "count": 7, "paid": 1},
+        {**second, "kafka_partition": 0},
+    ]
+    assert {"item": "STRING", "count": "INT64", "paid": "BOOL", "kafka_value": "BYTES"}.items() <= queue.columns("kafka", "typed").items()
 
 
 def isolated_subscriber(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:

@@ -89,6 +89,12 @@ class SeaweedQueue:
         done = subprocess.run(command, input=line + "\n", cwd=self.directory, capture_output=True, text=True, timeout=DEADLINE, check=True)
         return done.stdout + done.stderr
 
+    def columns(self, namespace: str, topic: str) -> dict[str, str]:
+        """The type of each column that a topic is configured with."""
+        status, content = self._get(f"/topics/{namespace}/{topic}/topic.conf")
+        fields = json.loads(content)["messageRecordType"]["fields"] if status == 200 else []
+        return {column["name"]: column["type"]["scalarType"] for column in fields}
+
     def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
         """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.
 
@@ -170,6 +176,12 @@ def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
         at += 4 + size
 
 
+def row(record_value: bytes) -> dict[str, bytes | int]:
+    """The integers, strings and bytes of a `RecordValue`, by column."""
+    entries = [_fields(entry) for _, entry in _each_field(record_value)]
+    return {entry[1].decode(): value for entry in entries for _, value in _each_field(entry[2])}
+
+
 def field(number: int, value: bytes | int) -> bytes:
     """One field of a protobuf message."""
 
@@ -180,7 +192,11 @@ def field(number: int, value: bytes | int) -> bytes:
 
 
 def _fields(message: bytes) -> dict[int, bytes | int]:
-    at, fields = 0, {}
+    return dict(_each_field(message))
+
+
+def _each_field(message: bytes) -> Iterator[tuple[int, bytes | int]]:
+    at = 0
 
     def number() -> int:
         nonlocal at
@@ -196,10 +212,9 @@ def _fields(message: bytes) -> dict[int, bytes | int]:
     while at < len(message):
         tag = number()
         if tag & 7 == 0:
-            fields[tag >> 3] = number()
+            yield tag >> 3, number()
         else:
             assert tag & 7 == 2, f"field {tag >> 3} is of an unknown kind"
             size = number()
-            fields[tag >> 3] = message[at : at + size]
+            yield tag >> 3, message[at : at + size]
             at += size
-    return fields

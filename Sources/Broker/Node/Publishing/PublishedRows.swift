@@ -10,6 +10,8 @@ struct PublishedRows: Sendable {
     private static let envelope = [
         PublishedColumn("kafka_partition", .long), PublishedColumn("kafka_offset", .long), PublishedColumn("kafka_timestamp", .long),
         PublishedColumn("kafka_key", .bytes), PublishedColumn("kafka_value", .bytes), PublishedColumn("kafka_headers", .string),
+        // SeaweedMQ's Parquet files turn null into empty bytes.
+        PublishedColumn("kafka_has_key", .boolean), PublishedColumn("kafka_has_value", .boolean),
     ]
     /// The envelope's columns, and those that SeaweedMQ adds.
     static let reservedNames = Set(envelope.map(\.name) + ["_ts", "_ts_ns", "_key", "_value", "_offset", "_source"])
@@ -26,6 +28,7 @@ struct PublishedRows: Sendable {
         let values: [PublishedField.Value?] = [
             .long(Int64(partition)), .long(record.offset), .long(record.timestamp), record.key.map { .bytes($0) },
             record.value.map { .bytes($0) }, record.headers.isEmpty ? nil : .string(Self.json(record.headers)),
+            .boolean(record.key != nil), .boolean(record.value != nil),
         ]
         let fields = zip(Self.envelope, values).compactMap { column, value in value.map { PublishedField(column.name, $0) } }
         guard let typed, let value = record.value else { return fields }

@@ -72,11 +72,11 @@ final class TopicPublisher: CoreService {
         if let log = stream.log { publishing.notePublished(to: log.stored, skipped: log.skipped) } else { publishing.noteDeleted() }
         if stream.target != partition.target || stream.log != nil && publishing.lacksPosition { return closeStream(group) }
         if let format = stream.format, format.layout != layouts.layout(of: partition) { stream.isDraining = true }
-        if stream.isDraining, stream.log?.isReading != true, stream.log?.next ?? 0 <= publishing.publishedTo { closeStream(group) }
+        if stream.isDraining, stream.log?.isReading != true, (stream.log?.next ?? 0) <= publishing.publishedTo { closeStream(group) }
     }
 
     private func reportSkipped() {
-        let affected = partitions.filter { $0.publishing.isActive && $0.publishing.position?.skipped ?? 0 > 0 }
+        let affected = partitions.filter { $0.publishing.isActive && ($0.publishing.position?.skipped ?? 0) > 0 }
         let problem = affected.first.map { first in
             let (topic, others) = (first.settings.topicName, affected.count == 1 ? "" : ", as were records of \(affected.count - 1) more")
             return NodeProblem(

@@ -112,7 +112,7 @@ struct TopicSearch {
     ) -> EventLoopFuture<MQAssignments?> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let broker = NIOLoopBound(broker, eventLoop: loop)
-        return hub.topicChecks.result(for: topic.directory) { hub.filer.has("\(topic.directory)/topic.conf") }.flatMap { exists in
+        return checkExistence().flatMap { exists in
             let search = own.value
             // Only the publisher of partition 0 creates the topic. Concurrent creations would produce two generations of partitions.
             let response = !exists && search.partition.partition == 0 ? search.make(broker.value) : search.loop.makeFailedFuture(error)

@@ -72,7 +72,8 @@ struct SimulatedPublisher: RecordPublisher {
 
     func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream {
         let partition = PublishedPartition(
-            namespace: partition.namespace, topic: partition.topic, partition: partition.partition, partitionCount: partition.partitionCount)
+            namespace: partition.namespace, topic: partition.topic, partition: partition.partition, partitionCount: partition.partitionCount
+        )
         events(.opened(generation: history.generation(of: partition), isEmpty: history.stored(of: partition).isEmpty))
         return Stream(partition, history, lane, events)
     }

@@ -77,8 +77,10 @@ struct PublishingTests {
         var lacksSchema = false
         let fields = PublishedRows(partition: 2).fields(of: record, lacksSchema: &lacksSchema)
         let json = #"[{"name":"a","value":"text"},{"name":"b","value":null},{"name":"a","hex":"ff00"}]"#
-        #expect(fields.map(\.name) == ["kafka_partition", "kafka_offset", "kafka_timestamp", "kafka_key", "kafka_headers"])
-        #expect(fields.map(\.value) == [.long(2), .long(7), .long(9), .bytes(ByteBuffer()), .string(json)])
+        let names = ["partition", "offset", "timestamp", "key", "headers", "has_key", "has_value"]
+        #expect(fields.map(\.name) == names.map { "kafka_\($0)" })
+        #expect(
+            fields.map(\.value) == [.long(2), .long(7), .long(9), .bytes(ByteBuffer()), .string(json), .boolean(true), .boolean(false)])
     }
 
     @Test func areThoseThatReadersOfCommittedOnesGet() throws {

@@ -67,7 +67,7 @@ struct TopicPublishing: AsyncParsableCommand {
                     Line(topic: positions.topic, destination: positions.destination, executed: execute, partitions: positions.partitions))
             case .table:
                 let rows = positions.partitions.map { row -> [String] in
-                    let numbers = [row.start, row.end, row.position, row.skipped] + (row.newPosition.map { [$0] } ?? [])
+                    let numbers: [Int64] = [row.start, row.end, row.position, row.skipped] + (row.newPosition.map { [$0] } ?? [])
                     return [positions.destination, "\(row.partition)"] + numbers.map { "\($0)" }
                 }
                 let header = ["DESTINATION", "PARTITION", "START", "END", "POSITION", "SKIPPED"]
