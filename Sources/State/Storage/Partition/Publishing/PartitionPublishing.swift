@@ -1,4 +1,5 @@
 package import Environment
+import NIOCore
 import Replication
 
 /// Records how far a partition is published to another system's topic, so that the next leader continues there.
@@ -125,4 +126,81 @@ package struct PublishingStatus: Sendable {
     package var offset: Int64
     package var skipped: Int64
     package var resetID: Int64
+}
+
+/// The log entries that change ``PublishingProgress``.
+enum PublishingCommand: PartitionCommand {
+    struct WriteKey { fileprivate init() {} }
+
+    /// The other system has stored the records below the offset. From `FeatureLevel.archive` until `FeatureLevel.publishingPositions`.
+    case notePublished(to: Int64)
+    /// Replaces the position.
+    indirect case move(PublishingPosition)
+
+    private static let offsetKind: UInt8 = 8
+    private static let positionKind: UInt8 = 16
+
+    init?(_ frame: CommandFrame) {
+        var payload = frame.payload
+        if frame.kind == Self.offsetKind, !frame.hasPayload {
+            self = .notePublished(to: frame.value)
+        } else if frame.kind == Self.positionKind, let position = PublishingPosition(reading: &payload), payload.readableBytes == 0 {
+            self = .move(position)
+        } else {
+            return nil
+        }
+    }
+
+    var frame: CommandFrame {
+        switch self {
+        case .notePublished(let offset): return CommandFrame(kind: Self.offsetKind, value: offset)
+        case .move(let position):
+            var frame = CommandFrame(kind: Self.positionKind)
+            position.encode(into: &frame.payload)
+            return frame
+        }
+    }
+
+    func replay(in partition: PartitionState) {
+        switch self {
+        case .notePublished(let offset):
+            partition[publishing: WriteKey()].publishedTo = max(partition.image.publishing.publishedTo, offset)
+            partition.requireFeatureLevel(FeatureLevel.archive)
+        case .move(let position):
+            partition[publishing: WriteKey()] = PublishingProgress(position)
+            partition.requireFeatureLevel(FeatureLevel.publishingPositions)
+        }
+    }
+}
+
+/// The section of a partition's image that says how far it is published.
+struct PublishingProgress: Hashable, Sendable {
+    /// The position's offset, if there is a position.
+    fileprivate(set) var publishedTo: Int64 = 0
+    /// At most one element. The array costs other partitions one word.
+    private var positions: [PublishingPosition] = []
+
+    var position: PublishingPosition? { positions.first }
+
+    init() {}
+
+    init(_ position: PublishingPosition) { (publishedTo, positions) = (position.offset, [position]) }
+
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
+        guard level >= FeatureLevel.archive else { return }
+        guard let offset = bytes.readInteger(as: Int64.self) else { return nil }
+        publishedTo = offset
+        guard level >= FeatureLevel.publishingPositions else { return }
+        guard let count = bytes.readInteger(as: UInt8.self), count <= 1 else { return nil }
+        guard count == 1 else { return }
+        guard let position = PublishingPosition(reading: &bytes) else { return nil }
+        positions = [position]
+    }
+
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+        if level >= FeatureLevel.archive { buffer.writeInteger(publishedTo) }
+        guard level >= FeatureLevel.publishingPositions else { return }
+        buffer.writeInteger(UInt8(positions.count))
+        position?.encode(into: &buffer)
+    }
 }
