@@ -31,6 +31,7 @@ class SeaweedQueue:
             "broker": [weed(), "mq.broker", *broker],
             "agent": [weed(), "mq.agent", "-ip=127.0.0.1", f"-port={self.agent_port}", f"-broker={self.broker}"],
         }
+        self.master = f"127.0.0.1:{master}"
         self.processes: dict[str, subprocess.Popen] = {}
 
     @property
@@ -81,6 +82,18 @@ class SeaweedQueue:
         for name in list(self.processes):
             self.kill(name)
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def shell(self, line: str) -> str:
+        """What a command of `weed shell` prints."""
+        command = [weed(), "shell", f"-master={self.master}", f"-filer={self.filer}"]
+        done = subprocess.run(command, input=line + "\n", cwd=self.directory, capture_output=True, text=True, timeout=DEADLINE, check=True)
+        return done.stdout + done.stderr
+
+    def columns(self, namespace: str, topic: str) -> dict[str, str]:
+        """The type of each column that a topic is configured with."""
+        status, content = self._get(f"/topics/{namespace}/{topic}/topic.conf")
+        fields = json.loads(content)["messageRecordType"]["fields"] if status == 200 else []
+        return {column["name"]: column["type"]["scalarType"] for column in fields}
 
     def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
         """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.
@@ -163,6 +176,12 @@ def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
         at += 4 + size
 
 
+def row(record_value: bytes) -> dict[str, bytes | int]:
+    """The integers, strings and bytes of a `RecordValue`, by column."""
+    entries = [_fields(entry) for _, entry in _each_field(record_value)]
+    return {entry[1].decode(): value for entry in entries for _, value in _each_field(entry[2])}
+
+
 def field(number: int, value: bytes | int) -> bytes:
     """One field of a protobuf message."""
 
@@ -173,7 +192,11 @@ def field(number: int, value: bytes | int) -> bytes:
 
 
 def _fields(message: bytes) -> dict[int, bytes | int]:
-    at, fields = 0, {}
+    return dict(_each_field(message))
+
+
+def _each_field(message: bytes) -> Iterator[tuple[int, bytes | int]]:
+    at = 0
 
     def number() -> int:
         nonlocal at
@@ -189,10 +212,9 @@ def _fields(message: bytes) -> dict[int, bytes | int]:
     while at < len(message):
         tag = number()
         if tag & 7 == 0:
-            fields[tag >> 3] = number()
+            yield tag >> 3, number()
         else:
             assert tag & 7 == 2, f"field {tag >> 3} is of an unknown kind"
             size = number()
-            fields[tag >> 3] = message[at : at + size]
+            yield tag >> 3, message[at : at + size]
             at += size
-    return fields

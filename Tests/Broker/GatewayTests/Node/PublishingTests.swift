@@ -31,6 +31,20 @@ struct PublishingTests {
         #expect(log.stored == 31)
     }
 
+    @Test func areCountedAsSkippedOnceThoseBeforeThemAreStored() {
+        var log = PublishedLog(from: 10, skipped: 1)
+        log.advance(to: 20, sent: 20, bytes: 1)
+        log.skip(to: 15)
+        log.skip(to: 25)
+        #expect(log.next == 25 && log.stored == 10 && log.skipped == 1)
+        log.store(before: 20)
+        #expect(log.stored == 25 && log.skipped == 6)
+        log.advance(to: 30, sent: 30, bytes: 1)
+        #expect(log.stored == 20 && log.skipped == 1)
+        log.store(before: 26)
+        #expect(log.stored == 26 && log.skipped == 6)
+    }
+
     @Test func stallWhenABacklogDoesNotShrink() {
         var stalls = PublishingStalls()
         func check(at second: Int, _ offsets: [Int64]) -> String? {
@@ -54,6 +68,19 @@ struct PublishingTests {
         var builder = RecordBatchBuilder(options)
         for value in values { try builder.append(key: ByteBuffer(string: "k"), value: ByteBuffer(string: value), timestamp: 1000) }
         return try builder.finish()
+    }
+
+    @Test func keepHeadersAndNullsInTheEnvelope() {
+        let binary = RecordHeader(name: ByteBuffer(string: "a"), value: ByteBuffer(bytes: [255, 0]))
+        let headers = [RecordHeader("a", "text"), RecordHeader("b", nil), binary]
+        let record = Record(offset: 7, timestamp: 9, key: ByteBuffer(), value: nil, headers: headers)
+        var lacksSchema = false
+        let fields = PublishedRows(partition: 2).fields(of: record, lacksSchema: &lacksSchema)
+        let json = #"[{"name":"a","value":"text"},{"name":"b","value":null},{"name":"a","hex":"ff00"}]"#
+        let names = ["partition", "offset", "timestamp", "key", "headers", "has_key", "has_value"]
+        #expect(fields.map(\.name) == names.map { "kafka_\($0)" })
+        #expect(
+            fields.map(\.value) == [.long(2), .long(7), .long(9), .bytes(ByteBuffer()), .string(json), .boolean(true), .boolean(false)])
     }
 
     @Test func areThoseThatReadersOfCommittedOnesGet() throws {
