@@ -202,7 +202,10 @@ let package = Package(
         module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", bytes, nioPosix, nioHTTP1, nioSSL, httpClient]),
         module(
             "SeaweedMQ",
-            ["Environment", "NameResolution", "NetworkErrors", "HTTPFetch", bytes, nioPosix, nioHTTP1, nioHTTP2, nioHPACK, protobuf],
+            [
+                "Environment", "NameResolution", "NetworkErrors", "HTTPFetch", "TransportSecurity", "COpenSSL", bytes, nioPosix, nioHTTP1,
+                nioHTTP2, nioHPACK, protobuf, metrics,
+            ],
             exclude: ["Messages/messages.proto"]),
         module(
             "Node",

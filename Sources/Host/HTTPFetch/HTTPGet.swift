@@ -8,7 +8,7 @@ import NIOSSL
 import NetworkErrors
 package import TransportSecurity
 
-/// One request, by default a GET, on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
+/// One request, by default a GET on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
 package struct HTTPGet: Sendable {
     package struct Response: Sendable {
         package var status: Int
@@ -52,6 +52,8 @@ package struct HTTPGet: Sendable {
     package var connectTimeout = TimeAmount.seconds(10)
     /// The largest body that is accepted.
     package var bytesMax = 64 << 20
+    /// Connections to reuse. They must outlive the request.
+    package var connections: KeptConnections?
 
     /// - Parameters:
     ///   - target: the path and the query, percent-encoded.
@@ -88,25 +90,30 @@ package struct HTTPGet: Sendable {
     private func send(
         _ request: HTTPClient.Request, to resolution: HostResolver.Resolution, until deadline: NIODeadline, on loop: any EventLoop
     ) -> EventLoopFuture<Result<Response, Failure>> {
-        var configuration = configuration
-        // Only one address can be passed on. While DNS works, the client resolves the name again and tries all of them.
-        if resolution.isStale { configuration.dnsOverride[host] = resolution.addresses.first?.ipAddress }
-        let client = HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
+        // The kept connections' client cannot be given an address, so it is not used while DNS fails.
+        let kept = resolution.isStale ? nil : connections
+        let client = kept?.client ?? makeClient(for: resolution, on: loop)
         let collector = ResponseCollector(bytesMax: bytesMax)
         let response = client.execute(request: request, delegate: collector, deadline: deadline).futureResult.hop(to: loop)
             .flatMapErrorThrowing { try collector.response(endedBy: $0) }
         // The caller does not wait for the shutdown, which lasts until an attempt to connect has ended.
-        response.whenComplete { _ in _ = client.shutdown() }
+        if kept == nil { response.whenComplete { _ in _ = client.shutdown() } }
         return response.map { .success($0) }.flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
     }
 
-    private var configuration: HTTPClient.Configuration {
+    private func makeClient(for resolution: HostResolver.Resolution, on loop: any EventLoop) -> HTTPClient {
+        var configuration = Self.clientConfiguration(connectTimeout: connectTimeout)
+        // Only one address can be passed on. While DNS works, the client resolves the name again and tries all of them.
+        if resolution.isStale { configuration.dnsOverride[host] = resolution.addresses.first?.ipAddress }
+        return HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
+    }
+
+    static func clientConfiguration(connectTimeout: TimeAmount) -> HTTPClient.Configuration {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
         configuration.httpVersion = .http1Only
         configuration.timeout.connect = connectTimeout
         configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.tlsConfiguration = tls?.configuration
         return configuration
     }
 
@@ -115,10 +122,10 @@ package struct HTTPGet: Sendable {
         var headers = headers
         // Like a browser, omit the usual ports: some servers recognise their name only without them.
         headers.replaceOrAdd(name: "Host", value: port == 80 || port == 443 ? name : "\(name):\(port)")
-        headers.replaceOrAdd(name: "Connection", value: "close")
+        if connections == nil { headers.replaceOrAdd(name: "Connection", value: "close") }
         return try HTTPClient.Request(
             url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", method: method, headers: headers,
-            body: body.map { .byteBuffer($0) })
+            body: body.map { .byteBuffer($0) }, tlsConfiguration: tls?.configuration)
     }
 
     // MARK: - Failures

@@ -21,7 +21,7 @@ struct PublisherTimeouts: Sendable {
     var looking = TimeAmount.seconds(1)
     /// The calls on one connection, after which another is opened. A broker allows 1,000, and each partition's call stays open.
     var callsPerConnection = 500
-    /// Concurrent requests to the filer, each on a connection of its own. Further requests wait.
+    /// Concurrent requests to the filers, and connections to each. Further requests wait.
     var filerRequestsMax = 32
     /// Streams that are being opened. Further ones wait, because a broker that gets hundreds at once opens none in time.
     var openingsMax = 4

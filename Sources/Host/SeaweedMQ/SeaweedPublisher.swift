@@ -10,22 +10,16 @@ package final class SeaweedPublisher: RecordPublisher {
     private let loop: any EventLoop
     private let hub: NIOLoopBoundBox<PublisherHub>
 
-    /// - Parameters:
-    ///   - broker: any broker of the cluster (`weed mq.broker`), by gRPC without TLS. It names the others.
-    ///   - filer: its HTTP address, without TLS.
-    ///   - group: one of its event loops does all the work.
+    /// - Parameter group: one of its event loops does all the work.
     package convenience init(
-        broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock,
-        group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+        _ servers: SeaweedServers, clock: any Environment.Clock, group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) {
-        self.init(broker: broker, filer: filer, clock: clock, on: group.next(), PublisherTimeouts())
+        self.init(servers, clock: clock, on: group.next(), PublisherTimeouts())
     }
 
-    init(broker: ServerAddress, filer: ServerAddress, clock: any Environment.Clock, on loop: any EventLoop, _ patience: PublisherTimeouts) {
+    init(_ servers: SeaweedServers, clock: any Environment.Clock, on loop: any EventLoop, _ patience: PublisherTimeouts) {
         self.loop = loop
-        let filer = FilerClient(filer, on: loop, patience)
-        hub = NIOLoopBoundBox.makeBoxSendingValue(
-            PublisherHub(broker: broker, filer: filer, clock: clock, loop: loop, patience), eventLoop: loop)
+        hub = NIOLoopBoundBox.makeBoxSendingValue(PublisherHub(servers, clock: clock, loop: loop, patience), eventLoop: loop)
     }
 
     package func open(
@@ -65,39 +59,24 @@ final class PublisherHub {
     let clock: any Environment.Clock
     let loop: any EventLoop
     let patience: PublisherTimeouts
-    private let broker: ServerAddress
+    let brokers: BrokerPool
     /// The running lookups and checks of topics, by directory.
     let lookups = SharedRequests<String, MQAssignments>()
     let topicChecks = SharedRequests<String, Bool>()
     let openings: ConcurrencyLimit
-    private var connections: [ServerAddress: [BrokerConnection]] = [:]
-    /// Brokers that were lost or unreachable, until a new connection has settled. On reconnecting, such a broker has probably just started.
-    private var lost: Set<ServerAddress> = []
     /// Former streams of partitions that the broker has not ended yet.
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
 
-    init(broker: ServerAddress, filer: FilerClient, clock: any Environment.Clock, loop: any EventLoop, _ patience: PublisherTimeouts) {
-        (self.broker, self.filer, self.clock, self.loop, self.patience) = (broker, filer, clock, loop, patience)
+    init(_ servers: SeaweedServers, clock: any Environment.Clock, loop: any EventLoop, _ patience: PublisherTimeouts) {
+        (self.clock, self.loop, self.patience) = (clock, loop, patience)
+        brokers = BrokerPool(servers, on: loop, patience)
+        filer = FilerClient(FilerPool(servers, clock: clock, on: loop, patience), on: loop)
         openings = ConcurrencyLimit(patience.openingsMax, on: loop)
     }
 
     /// A connection that has room for another call.
-    func connection(to address: ServerAddress? = nil) -> BrokerConnection {
-        let address = address ?? broker
-        if let open = connections[address]?.first(where: { $0.callCount < patience.callsPerConnection }) { return open }
-        var made: BrokerConnection?
-        let wasLost = lost.contains(address)
-        let connection = BrokerConnection(address, on: loop, patience, wasLost: wasLost) { [self] isLost in
-            guard let gone = made else { return }
-            connections[address]?.removeAll { $0 === gone }
-            if isLost { lost.insert(address) }
-            made = nil
-        }
-        made = connection
-        connections[address, default: []].append(connection)
-        if wasLost { connection.settled.assumeIsolated().whenSuccess { if made != nil { self.lost.remove(address) } } }
-        return connection
-    }
+    /// - Parameter address: nil for the broker that a lookup would try first.
+    func connection(to address: ServerAddress? = nil) -> BrokerConnection { brokers.connection(to: address ?? brokers.preferred) }
 
     /// Succeeds when the broker has ended the partition's previous stream. Until then, it would lose records from a new stream.
     func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> { endings[partition] ?? loop.makeSucceededVoidFuture() }

@@ -94,7 +94,7 @@ package struct Server {
         let unreserved = OpenFiles.unreserved(of: filesMax)
         configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, unreserved / 2)
         configuration.limits.recordLog.descriptorsMax = unreserved
-        configuration.publisher = options.queue.map { SeaweedPublisher(broker: $0.broker, filer: $0.filer, clock: environment.clock) }
+        configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
         configuration.sourceConnector = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }

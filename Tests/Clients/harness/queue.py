@@ -1,5 +1,7 @@
 """SeaweedFS with its message queue, on loopback, and readers of its files and its subscriptions."""
 
+import base64
+import hmac
 import http.client
 import json
 import os
@@ -7,12 +9,14 @@ import pathlib
 import queue
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import time
 import urllib.parse
 from collections.abc import Iterator
 
+from harness.certificates import Certificates
 from harness.store import free_pairs, weed, weed_server
 from harness.waiting import DEADLINE
 
@@ -23,7 +27,10 @@ class SeaweedQueue:
     def __init__(self, flush_seconds: int = 5) -> None:
         weed()  # skips before anything is made
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-queue-"))
+        self.tls: ssl.SSLContext | None = None
+        self.signing_key: str | None = None
         master, volume, self.filer_port, self.broker_port, self.agent_port = free_pairs(5)
+        self.master_port = master
         # The broker listens on all addresses: it has no flag for that.
         broker = ["-ip=127.0.0.1", f"-port={self.broker_port}", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
         self.commands = {
@@ -40,6 +47,16 @@ class SeaweedQueue:
     @property
     def filer(self) -> str:
         return f"127.0.0.1:{self.filer_port}"
+
+    def secure(self, certificates: Certificates, signing_key: str) -> None:
+        """Requires client certificates everywhere, and a signed token for reading from the filer. Call it before the start."""
+        own = f'cert = "{certificates.certificate("node-1")}"\nkey = "{certificates.key("node-1")}"\n'
+        ca = f'ca = "{certificates.ca}"\n'
+        sections = {"grpc": ca, "https.filer": own + ca, "jwt.filer_signing.read": f'key = "{signing_key}"\n'}
+        sections |= {f"grpc.{part}": own for part in ("master", "volume", "filer", "msg_broker", "client")}
+        (self.directory / "security.toml").write_text("".join(f"[{name}]\n{lines}" for name, lines in sections.items()))
+        self.tls = certificates.context("client")
+        self.signing_key = signing_key
 
     def start(self) -> None:
         """Returns when both take connections. The broker may need some more seconds until it serves topics."""
@@ -115,8 +132,13 @@ class SeaweedQueue:
 
     def _get(self, path: str, accept: str = "*/*") -> tuple[int, bytes]:
         connection = http.client.HTTPConnection("127.0.0.1", self.filer_port, timeout=20)
+        if self.tls:
+            connection = http.client.HTTPSConnection("127.0.0.1", self.filer_port, timeout=20, context=self.tls)
+        headers = {"Accept": accept}
+        if self.signing_key:
+            headers["Authorization"] = f"Bearer {_token(self.signing_key)}"
         try:
-            connection.request("GET", path, headers={"Accept": accept})
+            connection.request("GET", path, headers=headers)
             answer = connection.getresponse()
             return answer.status, answer.read()
         finally:
@@ -151,6 +173,16 @@ class SeaweedQueue:
                 records += log_entries(content)
             partitions.append(records)
         return partitions
+
+
+def _token(key: str) -> str:
+    """A JSON Web Token without claims."""
+
+    def encoded(part: bytes) -> bytes:
+        return base64.urlsafe_b64encode(part).rstrip(b"=")
+
+    signed = encoded(b'{"alg":"HS256"}') + b"." + encoded(b"{}")
+    return (signed + b"." + encoded(hmac.digest(key.encode(), signed, "sha256"))).decode()
 
 
 def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:

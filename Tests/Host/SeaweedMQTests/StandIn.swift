@@ -69,10 +69,13 @@ final class StandIn: Sendable {
 
     func close() { for server in servers { server.close(promise: nil) } }
 
-    func publisher(_ patience: PublisherTimeouts = .short) -> SeaweedPublisher {
-        let addresses = servers.map { ServerAddress("127.0.0.1:\($0.localAddress!.port!)")! }
-        return SeaweedPublisher(
-            broker: addresses[0], filer: addresses[1], clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
+    var broker: ServerAddress { ServerAddress("127.0.0.1:\(servers[0].localAddress!.port!)")! }
+    var filer: ServerAddress { ServerAddress("127.0.0.1:\(servers[1].localAddress!.port!)")! }
+
+    /// - Parameter first: addresses that come before the stand-in's own, as brokers and as filers.
+    func publisher(_ patience: PublisherTimeouts = .short, after first: [ServerAddress] = []) -> SeaweedPublisher {
+        let servers = SeaweedServers(brokers: first + [broker], filers: first + [filer])
+        return SeaweedPublisher(servers, clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
     }
 
     /// Writes what the broker has in memory into files, as SeaweedMQ does.

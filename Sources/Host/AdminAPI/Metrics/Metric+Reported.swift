@@ -10,7 +10,7 @@ extension Metric {
 
     static let reported = [logLines, adminRequests, registryRequests]
 
-    private static let byName = Dictionary(uniqueKeysWithValues: reported.map { ($0.name, $0) })
+    private static let byName = Dictionary(uniqueKeysWithValues: (reported + SeaweedPoolMetrics.all).map { ($0.name, $0) })
 
     /// The family for a swift-metrics label: one of those above, or a new one with a generic help text.
     static func reported(_ kind: Kind, _ label: String, labels: [String]) -> Metric {

@@ -36,5 +36,6 @@ extension Metric {
         Section(title: "Transactions", metrics: transactions),
         Section(title: "Topics", metrics: topics), Section(title: "Replication", metrics: replication),
         Section(title: "Process", metrics: process), Section(title: "Log and admin HTTP", metrics: reported),
+        Section(title: "Connections to SeaweedMQ", metrics: SeaweedPoolMetrics.all),
     ]
 }

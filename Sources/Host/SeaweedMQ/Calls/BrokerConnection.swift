@@ -1,16 +1,32 @@
+import Metrics
 import NIOCore
 import NIOHTTP2
 import NIOPosix
 import NameResolution
 import NetworkErrors
 import SwiftProtobuf
+import TransportSecurity
 
 /// An HTTP/2 connection that calls to a broker share. Confined to one event loop.
 final class BrokerConnection {
+    private typealias Multiplexer = NIOHTTP2Handler.StreamMultiplexer
+
+    private enum State {
+        case connecting(EventLoopPromise<Multiplexer>)
+        case open
+        /// It gets no new calls.
+        case retired
+    }
+
     let address: ServerAddress
+    private let tls: ReloadingDialler?
+    private let meters: BrokerMeters
     private let loop: any EventLoop
     private let patience: PublisherTimeouts
-    private let multiplexer: EventLoopFuture<NIOHTTP2Handler.StreamMultiplexer>
+    private let wasLost: Bool
+    private let retired: (BrokerConnection, _ isLost: Bool) -> Void
+    private let multiplexer: EventLoopFuture<Multiplexer>
+    private var state: State
     /// Succeeds when the broker is ready for topic lookups.
     let settled: EventLoopFuture<Void>
     private(set) var callCount = 0
@@ -20,37 +36,72 @@ final class BrokerConnection {
 
     /// - Parameters:
     ///   - wasLost: whether the previous connection failed or was lost. If so, the broker has probably just started.
-    ///   - retired: called when the connection must get no new calls, because the broker is lost or the connection is idle.
+    ///   - retired: called once, when the connection must get no new calls, because the broker is lost or the connection is idle.
     init(
-        _ address: ServerAddress, on loop: any EventLoop, _ patience: PublisherTimeouts, wasLost: Bool,
-        retired: @escaping (_ isLost: Bool) -> Void
+        _ address: ServerAddress, tls: ReloadingDialler?, _ meters: BrokerMeters, on loop: any EventLoop, _ patience: PublisherTimeouts,
+        wasLost: Bool, retired: @escaping (BrokerConnection, _ isLost: Bool) -> Void
     ) {
         (self.address, self.loop, self.patience) = (address, loop, patience)
-        let made = loop.makePromise(of: NIOHTTP2Handler.StreamMultiplexer.self)
+        self.tls = tls
+        self.meters = meters
+        self.wasLost = wasLost
+        self.retired = retired
+        let made = loop.makePromise(of: Multiplexer.self)
+        state = .connecting(made)
         multiplexer = made.futureResult
         settled = made.futureResult.flatMap { _ in loop.scheduleTask(in: wasLost ? patience.settling : .zero) {}.futureResult }
+        loop.assumeIsolated().scheduleTask(in: wasLost ? patience.again : .zero) { self.connect() }
+    }
+
+    // MARK: - Connecting
+
+    private func connect() {
         let own = NIOLoopBound(self, eventLoop: loop)
-        let retired = NIOLoopBound(retired, eventLoop: loop)
-        loop.scheduleTask(in: wasLost ? patience.again : .zero) {
-            ClientBootstrap(group: loop).connectTimeout(patience.connecting)
-                .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .channelInitializer { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        _ = try channel.pipeline.syncOperations.configureHTTP2Pipeline(
-                            mode: .client, connectionConfiguration: Self.connection, streamConfiguration: Self.stream
-                        ) { $0.close() }
-                        let watch = ConnectionWatch(isNeeded: { own.value.callCount > 0 }, retire: { retired.value($0) })
-                        try channel.pipeline.syncOperations.addHandler(watch)
-                    }
-                }
-                .connect(resolving: address.host, port: address.port, on: loop)
-                .flatMapThrowing { try $0.pipeline.syncOperations.handler(type: NIOHTTP2Handler.self).syncMultiplexer() }
-                .flatMapErrorThrowing { throw CallFailure("cannot connect: \(NetworkErrorText.cause($0))") }
-                .assumeIsolated().whenComplete { result in
-                    if case .failure = result { retired.value(true) }
-                    made.completeWith(result)
-                }
+        ClientBootstrap(group: loop).connectTimeout(patience.connecting)
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try own.value.addHandlers(to: channel) } }
+            .connect(resolving: address.host, port: address.port, on: loop)
+            .assumeIsolated().whenFailure { self.retire(because: "cannot connect: \(NetworkErrorText.cause($0))") }
+    }
+
+    private func addHandlers(to channel: any Channel) throws {
+        try tls?.current.secure(channel, host: address.host, secured: { _ in }, failed: { self.retire(because: Self.explain($0)) })
+        let multiplexer = try channel.pipeline.syncOperations.configureHTTP2Pipeline(
+            mode: .client, connectionConfiguration: Self.connection, streamConfiguration: Self.stream
+        ) { $0.close() }
+        let watch = ConnectionWatch(
+            greetingTimeout: patience.answer, isNeeded: { self.callCount > 0 }, notify: { self.handle($0, multiplexer) })
+        try channel.pipeline.syncOperations.addHandler(watch)
+    }
+
+    private func handle(_ event: ConnectionWatch.Event, _ multiplexer: Multiplexer) {
+        switch event {
+        case .greeted:
+            guard case .connecting(let made) = state else { return }
+            state = .open
+            meters.connections.increment()
+            if wasLost { meters.reconnections.increment() }
+            made.succeed(multiplexer)
+        case .idle: retire(because: "the connection was idle", isLost: false)
+        case .unresponsive: retire(because: "no response within \(patience.answer.text)")
+        case .lost(let error):
+            let refusal = error.flatMap { TLSRefusal($0) }.map(Self.explain)
+            retire(because: refusal ?? (tls == nil ? SecurityMismatch.brokerWantsTLS : SecurityMismatch.closedAfterHandshake))
         }
+    }
+
+    private static func explain(_ refusal: TLSRefusal) -> String {
+        SecurityMismatch.explain(refusal, scheme: "SSL://", in: "seaweedmq.broker")
+    }
+
+    /// - Parameter reason: the error for waiting calls, if the connection has not opened. Calls that have begun report their own errors.
+    private func retire(because reason: String, isLost: Bool = true) {
+        if case .retired = state { return }
+        let former = state
+        state = .retired
+        if isLost { meters.errors.increment() }
+        retired(self, isLost)
+        if case .connecting(let made) = former { made.fail(CallFailure(reason)) } else { meters.connections.decrement() }
     }
 
     private static var connection: NIOHTTP2Handler.ConnectionConfiguration {
@@ -71,10 +122,24 @@ final class BrokerConnection {
         return configuration
     }
 
-    /// Starts a call. Its events are delivered on the connection's event loop.
+    // MARK: - Calls
+
+    /// Starts a streaming call. Its events are delivered on the connection's event loop.
     func call(_ method: String, notify: @escaping (Call.Event) -> Void) -> Call {
+        meters.streams.increment()
+        return start(method) { [meters] event in
+            if case .ended(let failure) = event {
+                meters.streams.decrement()
+                if failure != nil { meters.errors.increment() }
+            }
+            notify(event)
+        }
+    }
+
+    private func start(_ method: String, notify: @escaping (Call.Event) -> Void) -> Call {
         callCount += 1
-        let call = Call(method, authority: address.description, notify: notify) { [self] in callCount -= 1 }
+        let scheme = tls == nil ? "http" : "https"
+        let call = Call(method, scheme: scheme, authority: address.description, notify: notify) { [self] in callCount -= 1 }
         let bound = NIOLoopBound(call, eventLoop: loop)
         multiplexer.flatMap { multiplexer in
             multiplexer.createStreamChannel { channel in
@@ -91,7 +156,7 @@ final class BrokerConnection {
     func ask<Answer: Message>(_ method: String, _ request: any Message) -> EventLoopFuture<Answer> {
         let promise = loop.makePromise(of: Answer.self)
         var response: ByteBuffer?
-        let call = call(method) { event in
+        let call = start(method) { event in
             switch event {
             case .message(let message): response = message
             case .pause: break

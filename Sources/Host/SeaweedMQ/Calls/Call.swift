@@ -24,6 +24,7 @@ final class Call: ChannelInboundHandler {
     }
 
     private let path: String
+    private let scheme: String
     private let authority: String
     private var state = State.opening(ByteBuffer(), isAll: false)
     private var reader = MessageReader()
@@ -33,8 +34,9 @@ final class Call: ChannelInboundHandler {
     /// - Parameters:
     ///   - method: a method of the service `SeaweedMessaging`.
     ///   - release: called once, when the call ends.
-    init(_ method: String, authority: String, notify: @escaping (Event) -> Void, release: @escaping () -> Void) {
+    init(_ method: String, scheme: String, authority: String, notify: @escaping (Event) -> Void, release: @escaping () -> Void) {
         path = "/messaging_pb.SeaweedMessaging/\(method)"
+        self.scheme = scheme
         self.authority = authority
         (self.notify, self.release) = (notify, release)
     }
@@ -85,7 +87,7 @@ final class Call: ChannelInboundHandler {
         }
         state = .open(context)
         let headers: HPACKHeaders = [
-            ":method": "POST", ":scheme": "http", ":path": path, ":authority": authority, "content-type": "application/grpc",
+            ":method": "POST", ":scheme": scheme, ":path": path, ":authority": authority, "content-type": "application/grpc",
             "te": "trailers",
         ]
         context.write(wrapOutboundOut(.headers(.init(headers: headers))), promise: nil)

@@ -1,24 +1,20 @@
-import HTTPFetch
 import NIOCore
 import NIOHTTP1
 import SwiftProtobuf
 
-/// Reads SeaweedFS directories and files. Requests are rare, so each has its own connection. Confined to one event loop.
+/// Reads SeaweedFS directories and files. Confined to one event loop.
 final class FilerClient {
-    let address: ServerAddress
+    private let filers: FilerPool
     private let loop: any EventLoop
-    private let patience: PublisherTimeouts
-    private let requests: ConcurrencyLimit
 
-    private static let answerMax = 16 << 20
     /// Bytes of a buffer to read per request.
     private static let pieceSize: Int64 = 1 << 20
     /// Directory entries to list per request.
     private static let entriesMax = 1000
 
-    init(_ address: ServerAddress, on loop: any EventLoop, _ patience: PublisherTimeouts) {
-        (self.address, self.loop, self.patience) = (address, loop, patience)
-        requests = ConcurrencyLimit(patience.filerRequestsMax, on: loop)
+    init(_ filers: FilerPool, on loop: any EventLoop) {
+        self.filers = filers
+        self.loop = loop
     }
 
     /// The files of a directory whose names sort after `name`, in order. Empty if the directory does not exist.
@@ -79,28 +75,7 @@ final class FilerClient {
     }
 
     /// - Returns: nil for status 404.
-    private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> {
-        var request = HTTPGet(target, host: address.host, port: address.port, timeout: .nanoseconds(patience.answer.nanoseconds))
-        (request.headers, request.connectTimeout, request.bytesMax) = (headers, patience.connecting, Self.answerMax)
-        return requests.run { [request, loop] in request.send(on: loop) }.flatMapThrowing { [address, patience] result -> ByteBuffer? in
-            let problem: String
-            switch result {
-            case .success(let response):
-                switch response.status {
-                case 200, 206: return response.body
-                case 404: return nil
-                case 403, 405:
-                    problem = "it does not list directories: start it without -filer.disableDirListing, and with -filer.exposeDirectoryData"
-                default: problem = "it responded with HTTP status \(response.status)"
-                }
-            case .failure(.cannotConnect(let cause)): problem = "cannot connect: \(cause)"
-            case .failure(.timedOut): problem = "no response within \(patience.answer.text)"
-            case .failure(.closed): problem = "the connection was lost"
-            case .failure(let failure): problem = failure.description
-            }
-            throw CallFailure("the filer at \(address): \(problem)")
-        }
-    }
+    private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> { filers.get(target, headers) }
 
     private static func escaped(_ path: String) -> String {
         let digits = Array("0123456789ABCDEF".utf8)

@@ -43,9 +43,10 @@ struct TopicSearch {
     private func lookUp(until end: NIODeadline) -> EventLoopFuture<PublishTarget> {
         let own = NIOLoopBound(self, eventLoop: loop)
         // Each attempt gets a connection, because idle ones are closed.
-        let broker = NIOLoopBound(hub.connection(), eventLoop: loop)
-        return broker.value.settled.flatMapErrorThrowing { throw broker.value.failure($0) }.flatMap {
+        return hub.brokers.anyConnection().flatMap { broker in
             own.value.requestAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
+                // The broker may have lost its filer or the other brokers, so the next attempt prefers another.
+                .always { if case .failure = $0 { own.value.hub.brokers.avoid(broker.value.address) } }
                 .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
         }.flatMap { answer in
             let search = own.value

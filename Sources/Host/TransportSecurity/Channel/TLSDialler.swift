@@ -29,11 +29,14 @@ public struct TLSDialler: Sendable {
     ///   - texts: PEM texts and stores by name. A name that is in it stands for those bytes, not for a file.
     ///   - policy: the TLS versions and cipher suites; nil: the library's.
     ///   - checksHostName: if false, the server's certificate must still be issued by a trusted CA.
+    ///   - protocols: the application protocols to offer (ALPN).
     package init(
-        authorities: String?, password: String?, identity: TLSFiles?, texts: [String: [UInt8]], policy: TLSPolicy?, checksHostName: Bool
+        authorities: String?, password: String?, identity: TLSFiles?, texts: [String: [UInt8]], policy: TLSPolicy?, checksHostName: Bool,
+        protocols: [String] = []
     ) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
+        configuration.applicationProtocols = protocols
         configuration.certificateVerification = checksHostName ? .fullVerification : .noHostnameVerification
         if let authorities {
             configuration.trustRoots = .certificates(try TLSMaterial.authorities(authorities, password: password, texts: texts))

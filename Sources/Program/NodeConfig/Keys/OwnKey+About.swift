@@ -149,10 +149,34 @@ extension OwnKey {
             About("url", nil, allowed: "http://HOST:PORT or http://USER:PASSWORD@HOST:PORT", "An HTTP proxy for the archive and for STS.")
         case .queueBroker:
             About(
-                "host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:17777",
-                "A SeaweedMQ broker. Topics that set seaweedmq.topic are also published to it.")
+                "host:port,...", nil, allowed: "HOST:PORT, or SSL://HOST:PORT for TLS; several are separated by commas",
+                "Brokers of one SeaweedMQ cluster, tried in turn. Topics that set seaweedmq.topic are also published to that cluster.")
         case .queueFiler:
-            About("host:port", nil, allowed: "HOST:PORT, for instance 127.0.0.1:8888", "The HTTP address of that broker's filer.")
+            About(
+                "host:port,...", nil, allowed: "HOST:PORT, or https://HOST:PORT for TLS; several are separated by commas",
+                "The HTTP addresses of that cluster's filers, tried in turn.")
+        case .queueCA:
+            About(
+                "file", "the system's trusted CAs", allowed: "the path of a PEM file",
+                "The CAs that issue the certificates of SeaweedMQ's brokers and filers.")
+        case .queueCertificate:
+            About(
+                "file", nil, allowed: "the path of a PEM file",
+                "The client certificate for SeaweedMQ's brokers and filers. It is reloaded when the file changes.")
+        case .queueKey:
+            About(
+                "file", "in the same file", allowed: "the path of a PEM file",
+                "The private key of seaweedmq.tls.certificate.")
+        case .queueVerifyHostName:
+            About(
+                "boolean", "true", allowed: "true or false",
+                "Whether a broker's or filer's certificate must name its host. If false, any certificate from seaweedmq.tls.ca is accepted."
+            )
+        case .queueSigningKeyFile:
+            About(
+                "file", nil, allowed: "the path of a file",
+                "The file whose first line is the key of jwt.filer_signing.read in SeaweedFS's security.toml. It may change while the node runs."
+            )
         case .cores:
             About(
                 "number", "one for each processor that this process may use, at most 8", allowed: "1 to 256",

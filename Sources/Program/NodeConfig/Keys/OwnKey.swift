@@ -38,6 +38,11 @@ package enum OwnKey: String, CaseIterable {
     case archiveProxy = "archive.proxy"
     case queueBroker = "seaweedmq.broker"
     case queueFiler = "seaweedmq.filer"
+    case queueCA = "seaweedmq.tls.ca"
+    case queueCertificate = "seaweedmq.tls.certificate"
+    case queueKey = "seaweedmq.tls.key"
+    case queueVerifyHostName = "seaweedmq.tls.verify-host-name"
+    case queueSigningKeyFile = "seaweedmq.signing-key-file"
     case cores
     case leaderReturnDelay = "leader-return-delay-ms"
     case featureLevelMax = "feature-level-max"

@@ -42,6 +42,8 @@ extension SettingEntry {
             standard: about.standard,
             allowed: about.allowed, changes: key == .advertised ? .live : .atStart, meaning: about.documentation,
             environment: key.environmentName, flag: key.flagName)
+        // It is not a switch, because its default is true.
+        if key == .queueVerifyHostName { type = "boolean" }
     }
 
     init(limit name: String, _ place: LimitKeys.Place, meaning: String) {

@@ -2,7 +2,7 @@ extension ServeOptions {
     /// Martlet's own settings that a new node of the cluster needs too.
     private static let sharedKeys: Set<OwnKey> = [
         .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing,
-        .queueBroker, .queueFiler, .leaderReturnDelay,
+        .queueBroker, .queueFiler, .queueCA, .queueCertificate, .queueKey, .queueVerifyHostName, .queueSigningKeyFile, .leaderReturnDelay,
         .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy, .registryURL, .registryUser,
         .registryPasswordFile, .registryCA,
     ]

@@ -131,7 +131,8 @@ package struct ServeOptions {
             .archiveProxy:
             break  // ArchiveOptions.
         case .firstUserName, .firstUserPasswordFile: break  // FirstUser.
-        case .queueBroker, .queueFiler: break  // QueueOptions.
+        case .queueBroker, .queueFiler, .queueCA, .queueCertificate, .queueKey, .queueVerifyHostName, .queueSigningKeyFile:
+            break  // QueueOptions.
         case .cores:
             guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
             cores = count

@@ -71,6 +71,11 @@ struct Serve: AsyncParsableCommand {
     @Option(help: .about(.archiveProxy)) var archiveProxy: String?
     @Option(help: .about(.queueBroker)) var seaweedmqBroker: String?
     @Option(help: .about(.queueFiler)) var seaweedmqFiler: String?
+    @Option(help: .about(.queueCA), completion: .file()) var seaweedmqTlsCa: String?
+    @Option(help: .about(.queueCertificate), completion: .file()) var seaweedmqTlsCertificate: String?
+    @Option(help: .about(.queueKey), completion: .file()) var seaweedmqTlsKey: String?
+    @Option(help: .about(.queueVerifyHostName)) var seaweedmqTlsVerifyHostName: String?
+    @Option(help: .about(.queueSigningKeyFile), completion: .file()) var seaweedmqSigningKeyFile: String?
     @Option(help: .about(.cores)) var cores: String?
     @Option(help: .about(.leaderReturnDelay)) var leaderReturnDelayMs: String?
     @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
@@ -98,6 +103,8 @@ struct Serve: AsyncParsableCommand {
             (.peerListen, peerListen), (.peerAdvertised, peerAdvertised), (.peerSecurity, peerSecurity), (.tlsCertificate, tlsCertificate),
             (.tlsKey, tlsKey), (.tlsCA, tlsCa), (.tlsPrincipal, tlsPrincipal), (.archive, archive), (.archiveEndpoint, archiveEndpoint),
             (.archiveRegion, archiveRegion), (.queueBroker, seaweedmqBroker), (.queueFiler, seaweedmqFiler), (.cores, cores),
+            (.queueCA, seaweedmqTlsCa), (.queueCertificate, seaweedmqTlsCertificate), (.queueKey, seaweedmqTlsKey),
+            (.queueVerifyHostName, seaweedmqTlsVerifyHostName), (.queueSigningKeyFile, seaweedmqSigningKeyFile),
             (.logLevel, logLevel), (.firstUserName, firstUserName), (.firstUserPasswordFile, firstUserPasswordFile),
             (.logFormat, logFormat), (.featureLevelMax, featureLevelMax), (.consoleListener, consoleListener), (.consoleCA, consoleCa),
             (.archiveAddressing, archiveAddressing), (.archiveCredentials, archiveCredentials), (.archiveEncryption, archiveEncryption),
