@@ -265,3 +265,14 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
           description: Check that the node is running and that its admin port is reachable.
+
+      # Publishing that keeps failing and recovering is never stalled for long, so it is no health problem.
+      - alert: MartletSeaweedMQErrors
+        expr: >-
+          sum by (job, broker) (rate(martlet_seaweedmq_broker_errors_total[5m])) > 0
+          or sum by (job, filer) (rate(martlet_seaweedmq_filer_errors_total[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Requests to SeaweedFS at {{ $labels.broker }}{{ $labels.filer }} keep failing."
+          description: Check that server. The nodes' logs give the reason if publishing fails.

@@ -44,6 +44,23 @@ def case(series: dict[str, str], minutes: int, firing: str) -> dict[str, object]
     }
 
 
+def error_case(server: str, minutes: int, firing: str) -> dict[str, object]:
+    """One server's errors rise from minute 1 to minute 30, and another has a single error. Only the first fires an alert."""
+    values = {"a:1": "0+1x30 30+0x10", "b:1": "0 1+0x40"}
+    times = {minutes: False, 1 + minutes: True, 40: False}
+    return {
+        "interval": "1m",
+        "input_series": [
+            {"series": f'martlet_seaweedmq_{server}_errors_total{{job="martlet", {server}="{address}"}}', "values": series}
+            for address, series in values.items()
+        ],
+        "promql_expr_test": [
+            {"expr": 'ALERTS{alertstate="firing"}', "eval_time": f"{time}m", "exp_samples": [{"labels": firing, "value": 1}] if fires else []}
+            for time, fires in times.items()
+        ],
+    }
+
+
 def test_the_compose_deployment_loads_valid_rules() -> None:
     promtool("check", "config", ROOT / "docker/prometheus.yaml")
     promtool("check", "rules", RULES)
@@ -66,6 +83,9 @@ def test_every_problem_fires_one_alert_as_documented(tmp_path: pathlib.Path) -> 
         if name == "MartletNotScraped":
             series = {'up{job="martlet", instance="a"}': "0", 'up{job="martlet", instance="b"}': "1", 'up{job="other", instance="c"}': "0"}
             cases.append(case(series, minutes, f'ALERTS{{{alert}, instance="a"}}'))
+            continue
+        if name == "MartletSeaweedMQErrors":
+            cases += [error_case(server, minutes, f'ALERTS{{{alert}, {server}="a:1"}}') for server in ("broker", "filer")]
             continue
         for kind in kinds or ["from_the_future"]:
             about = f'kind="{kind}", affected_node="3"'

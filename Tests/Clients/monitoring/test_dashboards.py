@@ -16,6 +16,7 @@ from grafana_foundation_sdk.models.dashboard import Dashboard
 from harness.batches import batch
 from harness.flow import Flow
 from harness.node import ROOT
+from harness.ports import free_port
 from harness.prometheus import Prometheus
 from harness.records import fresh
 from harness.waiting import DEADLINE
@@ -140,7 +141,9 @@ class Life:
 
 
 def test_every_query_shows_something(new_cluster, tmp_path):
-    cluster = new_cluster(3, {"max.connections.per.ip.overrides": "127.0.0.2:0"})
+    # A configured SeaweedMQ has its series, even if it never responds.
+    queue = {f"seaweedmq.{server}": f"127.0.0.1:{free_port()}" for server in ("broker", "filer")}
+    cluster = new_cluster(3, {"max.connections.per.ip.overrides": "127.0.0.2:0", **queue})
     topic, group = fresh("shown"), fresh("g-shown")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 6, replicas=3) == 0
