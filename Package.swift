@@ -77,6 +77,7 @@ let package = Package(
         // C
         .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
         .target(name: "CConsoleFiles", exclude: ["web", "tsconfig.json"], cSettings: [.headerSearchPath("web")]),
+        .target(name: "CProfiler", cSettings: [.define("_GNU_SOURCE"), .unsafeFlags(["-O2", "-fno-omit-frame-pointer"])]),
         .systemLibrary(name: "CLinuxFiles"),
         .systemLibrary(name: "CLinuxEvents"),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
@@ -221,7 +222,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
                 "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
-                metrics,
+                metrics, "CProfiler", "KafkaRecords",
             ], flags: settingsSmall),
         module("SimulatedDisk", ["Environment"]),
         module(
@@ -407,7 +408,7 @@ let layers: KeyValuePairs<String, [String]> = [
     "Simulation": ["SimulatedDisk", "Simulator"],
     "Host": [
         "NetworkErrors", "NameResolution", "Platform", "ClientListeners", "TransportSecurity", "HTTPFetch", "ObjectStorage", "SeaweedMQ",
-        "CConsoleFiles", "AdminAPI",
+        "CConsoleFiles", "CProfiler", "AdminAPI",
     ],
     "ClientSide": ["KafkaClient", "Bench", "Browsing"],
     "Program": ["NodeConfig", "ClusterTools", "WebConsole", "NodeServer", "SimulateOptions", "martlet", "martlet-simulator"],

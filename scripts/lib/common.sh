@@ -69,7 +69,7 @@ with_fast_allocator() {
     if [ -f "$library" ]; then LD_PRELOAD=$library MIMALLOC_LARGE_OS_PAGES=1 "$@"; else "$@"; fi
 }
 
-# SwiftPM's options for the optimised build. Debug information slows the compiler, and the static program is stripped anyway.
+# SwiftPM's options for the optimised build. Debug information slows the compiler, and the static program does not keep it.
 OPTIMISED=(-c release)
 [ "${MARTLET_DEBUG_INFO:-}" = 1 ] || OPTIMISED+=(-debug-info-format none)
 

@@ -1,3 +1,4 @@
+import AdminAPI
 import ClusterTools
 import DisplayText
 import Environment
@@ -13,6 +14,7 @@ struct LineLogHandler: LogHandler {
     /// Shared by all copies, so that the level can be changed at run time.
     let threshold: LogThreshold
     let format: LogFormat
+    let recent: RecentLog
     /// A minimum level for this logger only.
     private var least = Logger.Level.trace
 
@@ -24,8 +26,9 @@ struct LineLogHandler: LogHandler {
     /// One counter per ``LogLevel``. Handlers are created only after swift-metrics is bootstrapped.
     private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
 
-    init(threshold: LogThreshold, format: LogFormat) {
+    init(threshold: LogThreshold, format: LogFormat, recent: RecentLog) {
         self.threshold = threshold
+        self.recent = recent
         self.format = format
     }
 
@@ -43,6 +46,7 @@ struct LineLogHandler: LogHandler {
             format, time: LogTime.text(seconds: Int(time.tv_sec), milliseconds: Int(time.tv_nsec) / 1_000_000), level: "\(event.level)",
             message: "\(event.message)", metadata: all.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
         var text = line + "\n"
+        recent.append(text)
         text.withUTF8 { bytes in
             // A failure to write the log cannot be reported anywhere.
             _ = write(STDERR_FILENO, bytes.baseAddress, bytes.count)

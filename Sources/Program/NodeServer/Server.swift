@@ -23,6 +23,7 @@ package struct Server {
     private let quietLogger: Logger
     private let logLevel: LogThreshold
     private let reported = MetricRegistry()
+    private let recentLog: RecentLog
     /// The ports that the system has chosen for addresses with port 0.
     private let reservations: [PortReservation]
 
@@ -46,7 +47,9 @@ package struct Server {
         Signals.onHangUp {}
         let logLevel = LogThreshold(options.logLevel)
         self.logLevel = logLevel
-        var logger = Logger(label: "martlet") { _ in LineLogHandler(threshold: logLevel, format: options.logFormat) }
+        let recentLog = RecentLog()
+        self.recentLog = recentLog
+        var logger = Logger(label: "martlet") { _ in LineLogHandler(threshold: logLevel, format: options.logFormat, recent: recentLog) }
         logger[metadataKey: "node"] = "\(options.node.id)"
         self.logger = logger
         logger.logLevel = .warning
@@ -73,6 +76,7 @@ package struct Server {
         var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, environment)
         let console = options.console.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
         adminConfiguration.console = console
+        adminConfiguration.recentLog = recentLog
         let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
         for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
         if filesMax < Self.filesWanted {

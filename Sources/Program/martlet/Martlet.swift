@@ -27,7 +27,7 @@ struct Martlet: AsyncParsableCommand {
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self, MirrorCommandGroup.self,
             Produce.self, Consume.self, SchemasCommand.self,
             BenchCommand.self, KubernetesLabel.self,
-            Dump.self, Simulate.self, ProfileCommand.self, VersionCommand.self,
+            Dump.self, DebugCommand.self, Simulate.self, ProfileCommand.self, VersionCommand.self,
         ])
 
     static func main() async {

@@ -17,6 +17,9 @@ package final class AdminServer: Sendable {
         package var version: String
         /// Changed by PUT /log-level.
         package var logLevel: LogThreshold
+        /// The lines of /debug/settings. They must not contain secrets.
+        package var settings: [String] = []
+        package var recentLog = RecentLog()
         package var access = AdminAccess()
         /// Nil: requests may name any host.
         package var hosts: AdminHosts?

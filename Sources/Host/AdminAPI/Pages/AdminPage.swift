@@ -10,6 +10,10 @@ enum AdminPage: String {
     case group = "/debug/groups/{name}"
     case connections = "/debug/connections"
     case raft = "/debug/raft"
+    case settings = "/debug/settings"
+    case logs = "/debug/logs"
+    case cpuProfile = "/debug/pprof/profile"
+    case memoryProfile = "/debug/pprof/heap"
     case logLevel = "/log-level"
 
     /// The path prefix of the web console.
@@ -27,6 +31,10 @@ enum AdminPage: String {
         /debug/groups/NAME   a consumer group as its coordinator sees it
         /debug/connections   client connections
         /debug/raft          unhealthy Raft groups; ?all lists every Raft group
+        /debug/settings      the settings that the node was started with, without secrets
+        /debug/logs          the last lines of the log
+        /debug/pprof/profile a CPU profile for pprof; ?seconds=10 sets its length
+        /debug/pprof/heap    the same for allocations
         /log-level           debug, info, warning or error; PUT changes it
         """
 
@@ -42,6 +50,9 @@ enum AdminPage: String {
 
     /// Health probes need no authentication: orchestrators and load balancers have no credentials.
     var isForEverybody: Bool { self == .live || self == .ready }
+
+    /// The longest that the page waits on purpose.
+    var delayMax: Duration { self == .cpuProfile || self == .memoryProfile ? .seconds(ProfilePage.secondsMax) : .zero }
 
     /// Every page supports GET and HEAD.
     var methods: [HTTPMethod] { self == .logLevel ? [.GET, .HEAD, .PUT] : [.GET, .HEAD] }

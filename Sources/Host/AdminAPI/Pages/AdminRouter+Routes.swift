@@ -11,11 +11,11 @@ extension AdminRouter {
     /// - Parameter promise: lets the caller stop waiting, by completing the promise itself.
     func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>? = nil) -> EventLoopFuture<AdminResponse> {
         let answered = promise ?? loop.makePromise(of: AdminResponse.self)
+        let page = AdminPage(path: request.path)
         // The first response wins: the page's, or this timeout's.
-        let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax)) {
+        let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax + (page?.delayMax ?? .zero))) {
             answered.succeed(.text(.serviceUnavailable, "the node's cores have not responded for \(self.limits.answerMax)"))
         }
-        let page = AdminPage(path: request.path)
         if request.isForConsole { serveConsole(request, answered) } else { respond(to: request, page) { answered.succeed($0) } }
         return answered.futureResult.map { response in
             patience.cancel()
@@ -50,7 +50,7 @@ extension AdminRouter {
         }
         guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
         // Probes, metrics and the status remain, so that an operator can see what is wrong.
-        if page == .group || page == .connections, let shortfall = stage.running?.node.gateway.securityShortfall {
+        if [.group, .connections, .settings, .logs].contains(page), let shortfall = stage.running?.node.gateway.securityShortfall {
             return reply(.text(.serviceUnavailable, shortfall.refusal))
         }
         switch page {
@@ -63,6 +63,10 @@ extension AdminRouter {
         case .group: showGroup(at: request.path, reply)
         case .connections: showConnections(reply)
         case .raft: showRaft(all: request.query == "all", reply)
+        case .settings: reply(.text(.ok, settings.joined(separator: "\n")))
+        case .logs: reply(AdminResponse(.ok, "text/plain; charset=utf-8", ByteBuffer(string: recentLog.text)))
+        case .cpuProfile: ProfilePage.respond(.cpu, query: request.query, on: loop, reply)
+        case .memoryProfile: ProfilePage.respond(.memory, query: request.query, on: loop, reply)
         case .logLevel: reply(request.method == .PUT ? changeLogLevel(request) : .text(.ok, logLevel.level.name))
         }
     }

@@ -27,6 +27,8 @@ final class AdminRouter: HTTPRouter {
     let loop: any EventLoop
     let limits: AdminLimits
     let logLevel: LogThreshold
+    let settings: [String]
+    let recentLog: RecentLog
     let access: AdminAccess
     let hosts: AdminHosts?
     let reported: MetricRegistry
@@ -41,6 +43,8 @@ final class AdminRouter: HTTPRouter {
         version = configuration.version
         limits = configuration.limits
         logLevel = configuration.logLevel
+        settings = configuration.settings
+        recentLog = configuration.recentLog
         access = configuration.access
         hosts = configuration.hosts
         reported = configuration.reported

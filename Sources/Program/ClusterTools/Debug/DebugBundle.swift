@@ -1,0 +1,121 @@
+import Environment
+import Foundation
+import HTTPFetch
+import KafkaClient
+import NIOCore
+import NIOHTTP1
+package import NodeConfig
+package import TransportSecurity
+
+/// The content of `martlet debug bundle`: the cluster's status, and pages of every node's admin port.
+package struct DebugBundle {
+    /// How to request pages from the admin ports.
+    package struct Access: Sendable {
+        let token: String?
+        let tls: TLSDialler?
+        let timeout: Duration
+
+        package init(token: String?, tls: TLSDialler?, timeout: Duration) {
+            self.token = token
+            self.tls = tls
+            self.timeout = timeout
+        }
+    }
+
+    private struct Page: Sendable {
+        let file: String
+        let path: String
+        /// How long the node needs for it.
+        var seconds = 0
+    }
+
+    private typealias Fetched = (page: Page, result: Result<ByteBuffer, HTTPGet.Failure>)
+
+    private struct NodeStatus: Decodable { let node: Int32 }
+
+    /// What the bundle lacks, and why.
+    package private(set) var problems: [String] = []
+    private var archive = TarArchive(time: Int(Date().timeIntervalSince1970))
+    /// The cluster's nodes, with the hosts that they advertise.
+    private var hosts: [(node: Int32, host: String?)] = []
+
+    package init() {}
+
+    /// The default admin port of each node, at the host that the node advertises.
+    package var defaultAddresses: [HostPort] { hosts.compactMap(\.host).map { HostPort(host: $0, port: NodeDefaults.adminPort) } }
+
+    package mutating func add(_ report: ClusterReport) {
+        hosts = report.nodes.map { ($0.id, HostPort($0.address)?.host) }
+        add("cluster-status.txt", ByteBuffer(string: report.lines.joined(separator: "\n") + "\n"))
+    }
+
+    package mutating func noteMissingReport(_ error: any Error) { problems.append("the cluster's status is missing: \(error)") }
+
+    /// Collects from all nodes at once, so that their profiles cover the same time.
+    package mutating func addNodes(at addresses: [HostPort], seconds: Int, _ access: Access) async {
+        let pages = [
+            Page(file: "status.json", path: "/status"), Page(file: "settings.txt", path: "/debug/settings"),
+            Page(file: "log.txt", path: "/debug/logs"), Page(file: "metrics.txt", path: "/metrics"),
+            Page(file: "raft.json", path: "/debug/raft"),
+            Page(file: "cpu.pprof", path: "/debug/pprof/profile?seconds=\(seconds)", seconds: seconds),
+            Page(file: "memory.pprof", path: "/debug/pprof/heap?seconds=\(seconds)", seconds: seconds),
+        ]
+        var seen: Set<HostPort> = []
+        let requests = addresses.filter { seen.insert($0).inserted }.map { address in
+            (address, pages.map { page in Task { () -> Fetched in (page, await Self.fetch(page, from: address, access)) } })
+        }
+        var collected: Set<Int32> = []
+        for (position, (address, tasks)) in requests.enumerated() {
+            var fetched: [Fetched] = []
+            for task in tasks { fetched.append(await task.value) }
+            let node = Self.node(in: fetched[0].result)
+            // A node that is still starting has no status, but its log shows why.
+            let isNamed = node.map { collected.insert($0).inserted } ?? false
+            add(fetched, from: address, into: isNamed ? "node-\(node ?? 0)" : "address-\(position + 1)")
+        }
+        for (node, _) in hosts where !collected.contains(node) {
+            problems.append("node \(node) is missing: give the address of its admin port in --admin")
+        }
+    }
+
+    /// The file, which also lists the problems.
+    package mutating func finish() throws -> [UInt8] {
+        if !problems.isEmpty { add("problems.txt", ByteBuffer(string: problems.joined(separator: "\n") + "\n")) }
+        return Array(buffer: try archive.compressed())
+    }
+
+    private mutating func add(_ path: String, _ content: ByteBuffer) { archive.add("martlet-bundle/\(path)", content) }
+
+    private mutating func add(_ fetched: [Fetched], from address: HostPort, into folder: String) {
+        var missing: [String: [String]] = [:]
+        for (page, result) in fetched {
+            switch result {
+            case .success(let content): add("\(folder)/\(page.file)", content)
+            case .failure(let failure): missing[failure.description, default: []].append(page.file)
+            }
+        }
+        for (reason, files) in missing.sorted(by: { $0.key < $1.key }) {
+            let what = files.count == fetched.count ? "nothing" : "no " + files.joined(separator: ", ")
+            problems.append("the admin port at \(address) returned \(what): \(reason)")
+        }
+    }
+
+    /// Nil if the page is missing, or is not the status of a node.
+    private static func node(in status: Result<ByteBuffer, HTTPGet.Failure>) -> Int32? {
+        do { return try JSONDecoder().decode(NodeStatus.self, from: Data(try status.get().readableBytesView)).node } catch { return nil }
+    }
+
+    private static func fetch(_ page: Page, from address: HostPort, _ access: Access) async -> Result<ByteBuffer, HTTPGet.Failure> {
+        var request = HTTPGet(
+            page.path, host: address.host, port: Int(address.port), tls: access.tls, timeout: access.timeout + .seconds(page.seconds))
+        if let token = access.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+        let response: HTTPGet.Response
+        do throws(HTTPGet.Failure) { response = try await request.send() } catch { return .failure(error) }
+        switch response.status {
+        case 200: return .success(response.body)
+        case 401: return .failure(.other("it requires its admin.token: pass that with --admin-token-file"))
+        case 404: return .failure(.other("its release has no such page"))
+        default: return .failure(.other("HTTP status \(response.status): \(response.text.prefix(300))"))
+        }
+    }
+}
