@@ -118,6 +118,7 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     #expect(reported.contains(reason) && reported.contains("the broker at 127.0.0.1:"), "\(reported)")
     // The next one goes well, as soon as the broker does.
     seaweed.disk.withLock { $0.mood = .well }
+    seaweed.stopClock()
     var next = Listener(publisher)
     next.send(0..<3)
     #expect(await next.next { $0 == .taken(before: 3) } == .taken(before: 3))

@@ -78,6 +78,9 @@ final class StandIn: Sendable {
         return SeaweedPublisher(servers, clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
     }
 
+    /// Streams that open afterwards never time out for lack of progress, however busy the machine is.
+    func stopClock() { clock.isStopped.store(true, ordering: .relaxed) }
+
     /// Writes what the broker has in memory into files, as SeaweedMQ does.
     func write() {
         clock.seconds.add(5, ordering: .relaxed)
@@ -109,7 +112,8 @@ final class StandIn: Sendable {
 
 final class TestClock: Environment.Clock {
     let seconds = Atomic<Int64>(0)
-    var now: Instant { Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) }
+    let isStopped = Atomic(false)
+    var now: Instant { isStopped.load(ordering: .relaxed) ? .origin : Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) }
     /// Begins at 2026-12-24 21:29:35.
     var wallTime: WallTime { WallTime(milliseconds: 1_798_147_775_000 + 1000 * seconds.load(ordering: .relaxed)) }
 }
