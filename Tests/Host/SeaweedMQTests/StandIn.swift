@@ -72,11 +72,17 @@ final class StandIn: Sendable {
 
     func close() { for server in servers { server.close(promise: nil) } }
 
-    func publisher(_ patience: PublisherTimeouts = .short) -> SeaweedPublisher {
-        let addresses = servers.map { ServerAddress("127.0.0.1:\($0.localAddress!.port!)")! }
-        return SeaweedPublisher(
-            broker: addresses[0], filer: addresses[1], clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
+    var broker: ServerAddress { ServerAddress("127.0.0.1:\(servers[0].localAddress!.port!)")! }
+    var filer: ServerAddress { ServerAddress("127.0.0.1:\(servers[1].localAddress!.port!)")! }
+
+    /// - Parameter first: addresses that come before the stand-in's own, as brokers and as filers.
+    func publisher(_ patience: PublisherTimeouts = .short, after first: [ServerAddress] = []) -> SeaweedPublisher {
+        let servers = SeaweedServers(brokers: first + [broker], filers: first + [filer])
+        return SeaweedPublisher(servers, clock: clock, on: MultiThreadedEventLoopGroup.singleton.next(), patience)
     }
+
+    /// Streams that open afterwards never time out for lack of progress, however busy the machine is.
+    func stopClock() { clock.isStopped.store(true, ordering: .relaxed) }
 
     /// Writes what the broker has in memory into files, as SeaweedMQ does.
     func write() {
@@ -109,7 +115,8 @@ final class StandIn: Sendable {
 
 final class TestClock: Environment.Clock {
     let seconds = Atomic<Int64>(0)
-    var now: Instant { Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) }
+    let isStopped = Atomic(false)
+    var now: Instant { isStopped.load(ordering: .relaxed) ? .origin : Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) }
     /// Begins at 2026-12-24 21:29:35.
     var wallTime: WallTime { WallTime(milliseconds: 1_798_147_775_000 + 1000 * seconds.load(ordering: .relaxed)) }
 }
