@@ -98,7 +98,7 @@ package struct RegistryImage: Sendable {
             schemas[id]?.uses.append(key)
         } else {
             schemas[id] = Entry(schema: version.schema, uses: [key])
-            index(id, as: version.schema.guid)
+            for guid in [version.schema.guid, version.schema.contentGUID] { index(id, as: guid) }
             byteCount += version.schema.content.byteCount
         }
         let position = subjects[key.subject]?.lastIndex { $0.number < key.number }.map { $0 + 1 } ?? 0

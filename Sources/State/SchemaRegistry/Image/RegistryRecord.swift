@@ -97,9 +97,13 @@ enum RegistryRecord: Sendable {
             quotedText: String(decoding: bytes[start...].dropLast(), as: UTF8.self),
             references: try SchemaReference.list(head["references"], in: key.subject.context), metadata: head["metadata"]?.compactText,
             ruleSet: head["ruleSet"]?.compactText)
+        let guid = try need(SchemaGUID(head["guid"]?.string ?? ""))
+        let isVerbatim = head["verbatim"] != nil
+        // Hashing needs the text, so it is left out where the result is known.
+        let mayDiffer = content.metadata != nil || content.ruleSet != nil || isVerbatim
+        let contentGUID = try (mayDiffer ? SchemaGUID.hashing(content) : nil) ?? guid
         let schema = StoredSchema(
-            id: try need(head["id"]?.int32), guid: try need(SchemaGUID(head["guid"]?.string ?? "")), content: content,
-            isVerbatim: head["verbatim"] != nil)
+            id: try need(head["id"]?.int32), guid: guid, contentGUID: contentGUID, content: content, isVerbatim: isVerbatim)
         return .version(key, SubjectVersion(number: key.number, isDeleted: head["deleted"]?.boolean == true, schema: schema))
     }
 }

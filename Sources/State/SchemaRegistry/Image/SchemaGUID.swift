@@ -13,44 +13,71 @@ struct SchemaGUID: Hashable, Sendable, CustomStringConvertible {
         self.value = value
     }
 
-    init(of content: SchemaContent) throws {
+    init(of content: SchemaContent, by formula: ContractBytes.Formula = .confluent) throws {
+        guard let guid = try Self.hashing(content, by: formula) else {
+            throw RegistryError(.store, "OpenSSL's configuration on this node forbids MD5, which schema GUIDs need")
+        }
+        self = guid
+    }
+
+    /// Nil if this node may not use MD5.
+    static func hashing(_ content: SchemaContent, by formula: ContractBytes.Formula = .confluent) throws -> SchemaGUID? {
         var input = Array(try content.text().utf8)
         for reference in content.references {
             input += (reference.name + reference.subjectText).utf8
             withUnsafeBytes(of: reference.target.number.bigEndian) { input += $0 }
         }
-        if let metadata = try content.metadata.map({ try JSONValue(text: $0) }) {
-            for part in ["tags", "properties", "sensitive"] { Self.append(metadata[part], to: &input) }
-        }
-        if let rules = try content.ruleSet.map({ try JSONValue(text: $0) }) {
-            for rule in ["migrationRules", "domainRules", "encodingRules"].flatMap({ rules[$0]?.items ?? [] }) {
-                for part in ["name", "doc", "kind", "mode", "type", "tags", "params", "expr", "onSuccess", "onFailure"] {
-                    Self.append(rule[part], to: &input)
-                }
-                input.append(rule["disabled"]?.boolean == true ? 1 : 0)
-            }
-        }
+        input += try ContractBytes(metadata: content.metadata, ruleSet: content.ruleSet, by: formula).bytes
         var hash = [UInt8](repeating: 0, count: 16)
-        guard EVP_Digest(input, input.count, &hash, nil, EVP_md5(), nil) == 1 else {
-            throw RegistryError(.store, "OpenSSL's configuration on this node forbids MD5, which schema GUIDs need")
-        }
-        self.init(bytes: hash)
+        return EVP_Digest(input, input.count, &hash, nil, EVP_md5(), nil) == 1 ? SchemaGUID(bytes: hash) : nil
     }
 
-    /// Objects and lists count as sorted maps and sets.
-    private static func append(_ json: JSONValue?, to input: inout [UInt8]) {
+    var description: String { ValueText.uuid(withUnsafeBytes(of: value.bigEndian) { ArraySlice($0) }) }
+}
+
+/// What a schema's metadata and rules add to the input of its GUID. Their spelling does not matter, so this also serves to compare them.
+struct ContractBytes: Equatable {
+    enum Formula {
+        case confluent
+        /// Release 0.4.0 issued these GUIDs. They differ from Confluent's if a schema has metadata or rules.
+        case firstRelease
+    }
+
+    private(set) var bytes: [UInt8] = []
+
+    init(metadata: String?, ruleSet: String?, by formula: Formula = .confluent) throws {
+        if let metadata {
+            let json = try JSONValue(text: metadata)
+            if formula == .confluent { bytes.append(1) }
+            for part in ["tags", "properties", "sensitive"] { append(json[part]) }
+        }
+        if let ruleSet {
+            let json = try JSONValue(text: ruleSet)
+            if formula == .confluent { bytes.append(1) }
+            for rule in json.rules { append(rule: rule, by: formula) }
+            if formula == .confluent { append(json["enableAt"]) }
+        }
+    }
+
+    private mutating func append(rule: JSONValue, by formula: Formula) {
+        let complete = formula == .confluent ? DataContract.ruleDefaults.overlaid(with: rule) : rule
+        for part in ["name", "doc", "kind", "mode", "type", "tags", "params", "expr", "onSuccess", "onFailure"] { append(complete[part]) }
+        let isDisabled = rule["disabled"]?.boolean == true
+        if isDisabled || formula == .firstRelease { bytes.append(isDisabled ? 1 : 0) }
+    }
+
+    /// Objects and lists count as Java's sorted maps and sets.
+    private mutating func append(_ json: JSONValue?) {
         switch json {
-        case .string(let text)?: input += text.utf8
-        case .literal(let text)?: if text != "null" { input += text.utf8 }
-        case .array(let items)?: for text in items.compactMap(\.string).sorted() { input += text.utf8 }
-        case .object(let members)?:
-            for member in members.sorted(by: { $0.name < $1.name }) {
-                input += member.name.utf8
-                append(member.value, to: &input)
+        case .string(let text)?: bytes += text.utf8
+        case .literal(let text)?: if text != "null" { bytes += text.utf8 }
+        case .array(let items)?: for text in DataContract.sortedSet(items.compactMap(\.string)) { bytes += text.utf8 }
+        case .object?:
+            for member in json?.sortedByKey.members ?? [] {
+                bytes += member.name.utf8
+                append(member.value)
             }
         case nil: break
         }
     }
-
-    var description: String { ValueText.uuid(withUnsafeBytes(of: value.bigEndian) { ArraySlice($0) }) }
 }

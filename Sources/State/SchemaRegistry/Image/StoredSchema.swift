@@ -58,13 +58,16 @@ struct SchemaContent: Sendable {
 /// A schema with its id. All versions that have the id share one instance.
 final class StoredSchema: Sendable {
     let id: Int32
+    /// The one that responses name.
     let guid: SchemaGUID
+    /// The one that follows from the content. It differs if an import or release 0.4.0 chose ``guid``. Both identify the schema.
+    let contentGUID: SchemaGUID
     let content: SchemaContent
     /// The text was imported as it is, and differs from its canonical form.
     let isVerbatim: Bool
 
-    init(id: Int32, guid: SchemaGUID, content: SchemaContent, isVerbatim: Bool) {
-        (self.id, self.guid, self.content, self.isVerbatim) = (id, guid, content, isVerbatim)
+    init(id: Int32, guid: SchemaGUID, contentGUID: SchemaGUID, content: SchemaContent, isVerbatim: Bool) {
+        (self.id, self.guid, self.contentGUID, self.content, self.isVerbatim) = (id, guid, contentGUID, content, isVerbatim)
     }
 }
 

@@ -52,19 +52,22 @@ struct SchemaRegistration {
                     + problems.joined(separator: "\n"))
         }
         let numbered = try schema.numbered(number)
-        let stored = StoredSchema(id: try id(for: numbered), guid: numbered.guid, content: numbered.content, isVerbatim: false)
+        let stored = StoredSchema(
+            id: try id(for: numbered), guid: numbered.guid, contentGUID: numbered.guid, content: numbered.content, isVerbatim: false)
         return try change(SubjectVersion(number: number, schema: image.schemas[place(stored.id)]?.schema ?? stored), isNew: true)
     }
 
     private func importing(_ schema: SubmittedSchema, as id: Int32) throws -> RegistryOperation.Change {
         let known = image.schemas[place(id)]?.schema
-        guard known?.guid ?? image.retired[place(id)] ?? schema.guid == schema.guid else {
+        let own = try [schema.guid, SchemaGUID(of: schema.content, by: .firstRelease)]
+        guard own.contains(known?.contentGUID ?? image.retired[place(id)] ?? schema.guid) else {
             throw RegistryError(
                 .notPermitted,
                 "Overwrite new schema with id \(id) is not permitted. "
                     + "It belongs to another schema, even if that was deleted: import into a new context")
         }
-        try requireUniqueGUID(of: schema)
+        let guid = try givenGUID() ?? schema.guid
+        for each in [guid, schema.guid] { try requireUnique(each, for: schema) }
         let existing = image.versions(of: subject, withDeleted: true).last { version in
             schema.version.map { $0 == version.number } ?? (version.schema.id == id && !version.isDeleted)
         }
@@ -74,9 +77,16 @@ struct SchemaRegistration {
             }
             return try change(existing, isNew: false)
         }
-        let isVerbatim = !schema.parsed.canonicalText.quoted.hasSameBytes(as: schema.content.quotedText)
-        let stored = known ?? StoredSchema(id: id, guid: schema.guid, content: schema.content, isVerbatim: isVerbatim)
+        let isVerbatim = guid != schema.guid || !schema.parsed.canonicalText.quoted.hasSameBytes(as: schema.content.quotedText)
+        let stored = known ?? StoredSchema(id: id, guid: guid, contentGUID: schema.guid, content: schema.content, isVerbatim: isVerbatim)
         return try change(SubjectVersion(number: schema.version ?? nextVersion(), schema: stored), isNew: true)
+    }
+
+    /// Records carry the GUID that the source of an import has issued, however it computed that.
+    private func givenGUID() throws -> SchemaGUID? {
+        guard let given = try operation.request.json().given("guid"), given.string != "" else { return nil }
+        guard let guid = SchemaGUID(given.string ?? "") else { throw RegistryError(.badRequest, "guid must be a UUID") }
+        return guid
     }
 
     private func place(_ id: Int32) -> ContextID { ContextID(context: subject.context, id: id) }
@@ -88,18 +98,20 @@ struct SchemaRegistration {
     }
 
     /// MD5 collisions can be constructed, and a GUID does not cover the schema's type.
-    private func requireUniqueGUID(of schema: SubmittedSchema) throws {
-        for id in image.ids[schema.guid] ?? [] {
+    private func requireUnique(_ guid: SchemaGUID, for schema: SubmittedSchema) throws {
+        for id in image.ids[guid] ?? [] {
             guard let other = image.schemas[id]?.schema.content else { continue }
             let hasSameText = other.type == schema.content.type && other.quotedText.hasSameBytes(as: schema.content.quotedText)
-            guard hasSameText, id.context != subject.context || other.references == schema.content.references else {
+            // A GUID that an import has chosen says nothing about the content.
+            let hasSameContract = try guid == schema.guid || other.contract() == schema.content.contract()
+            guard hasSameText, hasSameContract, id.context != subject.context || other.references == schema.content.references else {
                 throw RegistryError(.invalidSchema, "Invalid schema: a different schema has the same GUID. Change its text slightly")
             }
         }
     }
 
     private func id(for schema: SubmittedSchema) throws -> Int32 {
-        try requireUniqueGUID(of: schema)
+        try requireUnique(schema.guid, for: schema)
         if let same = image.ids[schema.guid]?.filter({ $0.context == subject.context && image.schemas[$0] != nil }).min() { return same.id }
         guard let id = Int32(exactly: max(Int64(image.lastIDs[subject.context] ?? 0) + 1, Int64(image.marker?.idFloor ?? 0))), id < .max
         else { throw RegistryError(.notPermitted, "The context has used up its ids") }

@@ -66,7 +66,7 @@ struct SubjectDeletion {
         var records: [RegistryRecord] = []
         for version in doomed {
             let id = ContextID(context: subject.context, id: version.schema.id)
-            if image.schemas[id]?.uses.allSatisfy(keys.contains) == true { records.append(.retirement(id, version.schema.guid)) }
+            if image.schemas[id]?.uses.allSatisfy(keys.contains) == true { records.append(.retirement(id, version.schema.contentGUID)) }
             records.append(.version(key(version), nil))
         }
         guard doomed.count == versions.count else { return records }

@@ -103,5 +103,8 @@ extension SchemaContent {
         return try JSONValue(text: metadata ?? "{}").overlaid(with: added, depth: 1).compactText
     }
 
+    /// Equal for metadata and rules that differ only in their spelling, and in the version's number.
+    func contract() throws -> ContractBytes { try ContractBytes(metadata: numberedMetadata(0), ruleSet: ruleSet ?? "{}") }
+
     func property(_ name: String) throws -> String? { try metadata.flatMap { try JSONValue(text: $0)["properties"]?[name]?.string } }
 }

@@ -71,7 +71,11 @@ struct SubjectSettings {
             isValid = value.string == "" || !subject.isContext && !target.isContext
         case "compatibilityGroup": isValid = value.string != nil
         case "normalize", "validateFields", "validateRules": isValid = value.boolean != nil
-        case "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet": isValid = value.members != nil
+        case "defaultMetadata", "overrideMetadata": return try DataContract.Part.metadata.canonical(value)
+        case "defaultRuleSet", "overrideRuleSet":
+            let ruleSet = try DataContract.Part.ruleSet.canonical(value)
+            try DataContract.checkRules(of: ruleSet)
+            return ruleSet
         default: return nil
         }
         guard isValid else { throw RegistryError(.badRequest, "The value of \(member.name) is invalid") }

@@ -27,7 +27,7 @@ struct SubmittedSchema {
         (self.operation, self.subject) = (operation, subject)
         (id, version) = (try Self.number("id", in: body), try Self.number("version", in: body))
         hasOwnContract = body.given("metadata") != nil || body.given("ruleSet") != nil
-        claimedVersion = Int(body["metadata"]?["properties"]?[SchemaContent.versionProperty]?.string ?? "")
+        claimedVersion = body["metadata"]?["properties"]?[SchemaContent.versionProperty].flatMap { $0.integer ?? Int($0.string ?? "") }
         normalizes = !isImport && (operation.request.flag("normalize") || image.setting("normalize", of: subject)?.boolean == true)
         let latest = isImport ? nil : image.versions(of: subject).last?.schema.content
 
@@ -64,15 +64,9 @@ struct SubmittedSchema {
         if !isImport { content.quotedText = (normalizes ? try parsed.normalizedText() : parsed.canonicalText).quoted }
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
-        func contract(_ name: String, _ setting: String, inherited: String?) throws -> String? {
-            let own = try body.given(name) ?? inherited.map { try JSONValue(text: $0) }
-            guard own == nil || own?.members != nil else { throw RegistryError(.invalidSchema, "Invalid schema: \(name) is not an object") }
-            let around = ["default", "override"].map { isImport ? nil : image.setting($0 + setting, of: subject) }
-            let merged = [around[0], own, around[1]].compactMap { $0 }.reduce(JSONValue.object([])) { $0.overlaid(with: $1, depth: 1) }
-            return merged.members?.isEmpty == true ? nil : merged.compactText
-        }
-        content.metadata = try contract("metadata", "Metadata", inherited: latest?.metadata)
-        content.ruleSet = try contract("ruleSet", "RuleSet", inherited: latest?.ruleSet)
+        let contract = try ContractMerge(body, settings: { isImport ? nil : image.setting($0, of: subject) }, latest: latest)
+        (content.metadata, content.ruleSet) = (contract.metadata, contract.ruleSet)
+        defect = defect ?? contract.defect
         // Quoting can double a text.
         try Self.checkSize(content.byteCount / 2, operation.limits)
         (self.content, self.parsed, guid) = (content, parsed, try SchemaGUID(of: content))
@@ -130,14 +124,14 @@ struct SubmittedSchema {
 
     /// Without metadata and rules of its own, the schema matches whatever a version has.
     private func newestMatch(among versions: [SubjectVersion]) throws -> SubjectVersion? {
-        if let same = versions.last(where: { $0.schema.guid == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        let (deadline, metadata) = (CheckDeadline(operation), try content.numberedMetadata(0))
+        if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
+        let (deadline, contract) = (CheckDeadline(operation), try content.contract())
         let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content
             guard other.type == content.type else { return false }
             guard hasOwnContract else { return true }
             try deadline.check()
-            return try other.ruleSet == content.ruleSet && other.numberedMetadata(0) == metadata
+            return try other.contract() == contract
         }
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
         return try candidates.suffix(Self.respellingsMax).last { version in

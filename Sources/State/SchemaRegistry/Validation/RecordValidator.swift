@@ -123,11 +123,12 @@ package struct RecordValidator {
         guard found[subject]?.count ?? 0 <= 1 else { return nil }
         var index: [Identifier: StoredSchema] = [:]
         for version in (image.subjects[subject] ?? []).reversed() where !version.isDeleted {
-            let (number, guid) = (Identifier.number(version.schema.id), Identifier.guid(version.schema.guid))
+            let schema = version.schema
+            let (number, guid, other) = (Identifier.number(schema.id), Identifier.guid(schema.guid), Identifier.guid(schema.contentGUID))
             if !isFirst {
-                (index[number], index[guid]) = (version.schema, version.schema)
-            } else if id == number || id == guid {
-                index[id] = version.schema
+                (index[number], index[guid], index[other]) = (schema, schema, schema)
+            } else if id == number || id == guid || id == other {
+                index[id] = schema
                 break
             }
         }
