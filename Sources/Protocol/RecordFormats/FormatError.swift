@@ -65,7 +65,7 @@ final class StepBudget {
     func charge(_ text: String) throws { try charge(1 + text.utf8.count / 16) }
 }
 
-/// The steps that the records of one batch share. Each record also has its own limit.
+/// The steps that the records of one batch share, or the versions that one schema is compared with. Each also has its own limit.
 package final class BatchBudget {
     private(set) var left: Int
 

@@ -112,11 +112,14 @@ package final class ParsedSchema: Sendable {
     }
 
     /// Why this schema may not follow an older one: the first few reasons, or none if it may.
-    /// - Parameter lenient: the `LENIENT` compatibility policy, which concerns only JSON Schema.
-    package func incompatibilities(with old: ParsedSchema, _ direction: CompatibilityDirection, lenient: Bool = false) throws(FormatError)
-        -> [Incompatibility]
-    {
+    /// - Parameters:
+    ///   - lenient: the `LENIENT` compatibility policy, which concerns only JSON Schema.
+    ///   - shared: is charged for the work, but does not limit it.
+    package func incompatibilities(
+        with old: ParsedSchema, _ direction: CompatibilityDirection, lenient: Bool = false, charging shared: BatchBudget? = nil
+    ) throws(FormatError) -> [Incompatibility] {
         let budget = StepBudget(limits.stepsMax, for: "comparing the schemas")
+        defer { shared?.spend(limits.stepsMax - budget.remaining) }
         let found: [Incompatibility] = try FormatError.reporting {
             switch direction == .backward ? (model, old.model) : (old.model, model) {
             case (.avro(let reader), .avro(let writer)):

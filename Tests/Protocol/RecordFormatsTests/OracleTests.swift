@@ -67,6 +67,9 @@ private struct OracleComparison {
         if expected == true, !found.isEmpty, found.allSatisfy({ moved.contains(where: $0.path.hasSuffix) && $0.code.hasPrefix("FIELD_") }) {
             return count("incompatible, where 7.0 overlooks the new type of a field that changes its oneof")
         }
+        if expected == true, !found.isEmpty, found.allSatisfy({ $0.code == "ONEOFS_MERGED" }) {
+            return count("incompatible, where 7.0 overlooks that two oneofs are merged")
+        }
         compare(found.isEmpty ? "compatible" : "incompatible", found.isEmpty, expected, "\(found)")
     }
 

@@ -127,6 +127,8 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         ),
         (.protobuf, message("optional int32 a=1;"), message("repeated int32 a=1;"), "FIELD_NUMERIC_LABEL_CHANGED"),
         (.protobuf, message("bool a=1; oneof o {bool b=2;}"), message("oneof o {bool a=1; bool b=2;}"), "FIELD_MOVED_TO_EXISTING_ONEOF"),
+        (.protobuf, message("oneof o {bool a=1;} oneof p {bool b=2;}"), message("oneof o {bool a=1; bool b=2;}"), "ONEOFS_MERGED"),
+        (.protobuf, message("oneof o {bool a=1;} oneof p {bool b=2;}"), message("oneof q {bool a=1; bool b=2;}"), "ONEOFS_MERGED"),
         (
             .json, closed("'a':{'maxLength':9}"), closed("'a':{'maxLength':5}"),
             "$.a: the new schema requires maxLength 5, but the old schema has 9"
@@ -186,11 +188,28 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         #expect(try old.incompatibilities(with: choice(["'a':{}"]), .backward) != [])
     }
 
-    @Test func aOneOfWithAHundredEventsIsComparedWithinTheBudget() throws {
-        let versions = try [100, 101].map {
-            try parsed(.json, "{'oneOf':[\((0..<$0).map { Self.event("e\($0)") }.joined(separator: ","))]}")
+    /// A comparison of all pairs would take ten times these steps.
+    @Test(arguments: ["oneOf", "anyOf"]) func theWorkForEventsWithADiscriminatorGrowsLinearly(keyword: String) throws {
+        let versions = try [200, 201].map {
+            try parsed(.json, "{'\(keyword)':[\((0..<$0).map { Self.event("e\($0)") }.joined(separator: ","))]}")
         }
-        #expect(try versions[1].incompatibilities(with: versions[0], .backward) == [])
+        let budget = BatchBudget(steps: 100_000)
+        #expect(try versions[1].incompatibilities(with: versions[0], .backward, charging: budget) == [])
+        #expect(!budget.isExceeded)
+    }
+
+    /// In the last two shapes, the property `k` does not tell the alternatives apart for every document.
+    @Test(arguments: [
+        "'type':'object','required':['k']", "'required':['k']", "'type':'object','additionalProperties':false",
+        "'type':'object','additionalProperties':false,'required':['id']",
+    ])
+    func anAlternativeMayGainAnEnumValueThatNoOtherHas(shape: String) throws {
+        func choice(_ values: String) throws -> ParsedSchema {
+            let branches = [values, "'b'"].map { "{\(shape),'properties':{'id':{},'k':{'enum':[\($0)]}}}" }
+            return try parsed(.json, "{'oneOf':[\(branches.joined(separator: ","))]}")
+        }
+        #expect(try choice("'a','c'").incompatibilities(with: choice("'a'"), .backward) == [])
+        #expect(try choice("'a','b'").incompatibilities(with: choice("'a'"), .backward) != [])
     }
 
     private static let payloads: [(SchemaType, String, [UInt8], String)] = [

@@ -206,4 +206,16 @@ import Testing
         try check(registry.register("s", second, #""version":5,"#), "Version is not one more than previous version")
         try check(registry.register("s", "{"), "Invalid schema")
     }
+
+    /// The test's clock stands still.
+    @Test func theLimitOfACheckCountsWork() throws {
+        var limits = RegistryLimits()
+        limits.checkMax = .milliseconds(1)
+        let small = TestRegistry(limits: limits)
+        for number in 1...30 { try small.register("s", TestRegistry.avro("f\(number)")) }
+        try small.call("PUT /config", #"{"compatibility":"FULL_TRANSITIVE"}"#)
+        #expect(try small.register("s", first).text.contains("check-max-ms: delete old versions"))
+        for number in 1...25 { try small.call("DELETE /subjects/s/versions/\(number)") }
+        #expect(try small.register("s", first).version == 31)
+    }
 }

@@ -6,7 +6,7 @@ public struct RegistryLimits: Sendable {
     public var bytesMax = 256 << 20
     /// Versions of one subject, including soft-deleted ones. Further versions are rejected.
     public var versionsMax = 10_000
-    /// How long one schema may be compared with the versions of its subject before the request is rejected.
+    /// Work for comparing one schema with the versions of its subject, at 2,000 steps a millisecond. More is rejected.
     public var checkMax: Duration = .seconds(5)
     /// How long a request waits for the registry's leader before it fails with a retriable error.
     public var waitMax: Duration = .seconds(3)

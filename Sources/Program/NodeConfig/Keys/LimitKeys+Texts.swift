@@ -348,7 +348,7 @@ extension LimitKeys {
         rejected.
         """,
         "limits.schema-registry.check-max-ms": """
-        How long one schema may be compared with the versions of its subject before the request is rejected.
+        Work for comparing one schema with the versions of its subject, at 2,000 steps a millisecond. More is rejected.
         """,
         "limits.schema-registry.schema-bytes-max": """
         Bytes of one schema's text. A larger schema is rejected. With all that it references, a schema may have at most 4 MiB.

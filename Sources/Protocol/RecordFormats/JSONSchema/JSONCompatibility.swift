@@ -22,6 +22,7 @@ final class JSONCompatibility {
     private var proven: [Claim] = []
     private var reused: Set<Claim> = []
     private var sameness: [[Int]: Bool] = [:]
+    private var choices: [JSONValueSet.Choice: JSONAlternatives] = [:]
     private(set) var depth = 0
     /// A negation is compared with the roles reversed. That happens only once, or a recursive schema would never end.
     private var mayReverse = true
@@ -96,8 +97,8 @@ final class JSONCompatibility {
         for part in reader.nodes[read].allOf { findings += try compare(part, written) }
         findings += try compareConditions(reader.nodes[read].subschemas, written)
         let (anyOf, oneOf) = (reader.nodes[read].anyOf, reader.nodes[read].oneOf)
-        findings += try compareChoice(anyOf, isOneOf: false, written)
-        findings += try compareChoice(oneOf, isOneOf: true, written)
+        findings += try compareChoice(anyOf, as: JSONValueSet.Choice(node: read, isOneOf: false), written)
+        findings += try compareChoice(oneOf, as: JSONValueSet.Choice(node: read, isOneOf: true), written)
         if findings.isEmpty { return [] }
         // What cannot be proven for all values at once may hold for each alternative, or for each type.
         var cases = try written.alternatives()
@@ -121,8 +122,13 @@ final class JSONCompatibility {
         return [Incompatibility(code, "\(direction.reader) rejects \(list), which \(direction.writer) allows", remedy: remedy)]
     }
 
-    private func compareChoice(_ branches: [Int], isOneOf: Bool, _ written: JSONValueSet) throws -> Findings {
-        guard !branches.isEmpty else { return [] }
+    private func compareChoice(_ all: [Int], as choice: JSONValueSet.Choice, _ written: JSONValueSet) throws -> Findings {
+        guard !all.isEmpty else { return [] }
+        let alternatives = try choices[choice] ?? JSONAlternatives(all, in: reader, budget)
+        choices[choice] = alternatives
+        let candidates = try alternatives.candidates(for: written, budget)
+        // Without a candidate, the closest alternative explains the failure.
+        let branches = candidates.isEmpty ? all : candidates
         var closest: Findings?
         // Most alternatives are unchanged, and comparing each with all others would use up the budget.
         let unchanged = try branches.first { branch in try written.key.chosen.values.sorted().contains { try isSame(branch, $0) } }
@@ -130,7 +136,11 @@ final class JSONCompatibility {
             let isUnrelated = try readerSet(of: [branch]).types.isDisjoint(with: written.types)
             if isUnrelated { continue }
             let findings = try compare(branch, written)
-            if findings.isEmpty { return isOneOf && !isLenient ? try checkOverlaps(of: branch, among: branches, written) : [] }
+            if findings.isEmpty {
+                guard choice.isOneOf, !isLenient else { return [] }
+                let rival = try candidates.first { try $0 != branch && !rejectsAll($0, written) }
+                return rival.flatMap { all.firstIndex(of: $0) }.map { [overlap(withAlternative: $0)] } ?? []
+            }
             if findings.count < closest?.count ?? .max { closest = findings }
         }
         let problem = "no alternative of \(direction.reader) accepts \(written.types), which \(direction.writer) allows"
@@ -139,31 +149,34 @@ final class JSONCompatibility {
         ]
     }
 
-    private func checkOverlaps(of branch: Int, among branches: [Int], _ written: JSONValueSet) throws -> Findings {
-        guard let other = try branches.firstIndex(where: { try $0 != branch && !rejectsAll($0, written) }) else { return [] }
+    private func overlap(withAlternative other: Int) -> Incompatibility {
         let problem =
             "a value of \(direction.writer) may also match alternative \(other + 1) of oneOf in \(direction.reader), and two matches are invalid"
         let remedy = "use anyOf, tell the alternatives apart by a required property, or set compatibilityPolicy to LENIENT"
-        return [Incompatibility("COMBINED_TYPE_SUBSCHEMAS_CHANGED", problem, remedy: remedy)]
+        return Incompatibility("COMBINED_TYPE_SUBSCHEMAS_CHANGED", problem, remedy: remedy)
     }
 
     /// True only if the reader's subschema accepts none of the values.
     private func rejectsAll(_ read: Int, _ written: JSONValueSet) throws -> Bool {
-        let accepted = try readerSet(of: [read])
+        let accepted = try JSONValueSet(JSONValueSet.Key(nodes: [read], types: written.types), in: reader, budget)
         if try written.isDisjoint(from: accepted, depth: depth) { return true }
         if try written.excluded.contains(where: { try isSame(read, $0) }) { return true }
         guard mayReverse else { return false }
         let reverse = JSONCompatibility(reader: writer, writer: reader, direction, lenient: false, budget)
         (reverse.depth, reverse.mayReverse) = (depth, false)
         if try written.excluded.contains(where: { try reverse.compare($0, accepted).isEmpty }) { return true }
-        // Closed objects without required properties overlap, at least in `{}`. That is harmless if the writer excludes the overlap too.
+        // Closed objects overlap unless a required property tells them apart. That is harmless if the writer excludes the overlap too.
         guard written.types.intersection(accepted.types) == .object, let names = try written.closedNames() else { return false }
         for node in written.excluded {
             let rival = try written.set(of: [node])
-            guard try rival.checksOnlyProperties(depth: depth) else { continue }
+            guard rival.checksOnlyProperties(given: written.required.union(accepted.required)) else { continue }
             let coversOverlap = try names.allSatisfy { (name: String) throws -> Bool in
-                let values = try accepted.property(name)
-                return try rival.property(name).key.nodes.allSatisfy { try reverse.compare($0, values).isEmpty }
+                let (values, allowed) = try (accepted.property(name), rival.property(name))
+                // A value that is new in an enum is not in the overlap, unless the writer's alternative has it too.
+                if let shared = try values.listedValues(alsoIn: written.property(name), depth: depth) {
+                    return try shared.allSatisfy { try allowed.contains($0, depth: depth) }
+                }
+                return try allowed.key.nodes.allSatisfy { try reverse.compare($0, values).isEmpty }
             }
             if coversOverlap { return true }
         }

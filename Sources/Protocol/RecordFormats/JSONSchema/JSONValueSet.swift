@@ -22,6 +22,8 @@ final class JSONValueSet {
     let required: Set<String>
     private let schema: JSONSchema
     private let budget: StepBudget
+    /// Each alternative of the reader that fails asks for them again.
+    private var knownAlternatives: [JSONValueSet]?
 
     init(_ start: Key, in schema: JSONSchema, _ budget: StepBudget) throws {
         var key = start
@@ -56,16 +58,16 @@ final class JSONValueSet {
         return nil
     }
 
-    /// True only if the subschemas accept every object whose properties are each valid.
-    func checksOnlyProperties(depth: Int) throws -> Bool {
+    /// True only if the subschemas accept every object that has these properties, and whose properties are each valid.
+    func checksOnlyProperties(given present: Set<String>) -> Bool {
         for node in nodes {
             let rules = node.assertions
             guard node.anyOf.isEmpty, node.oneOf.isEmpty, node.dependentSchemas.isEmpty, rules.dependentRequired.isEmpty,
-                rules.values == nil, rules.outsideReference == nil, rules.propertyCount.max == .max,
+                rules.values == nil, rules.outsideReference == nil, rules.propertyCount == JSONSchema.Count(),
                 node.subschemas.keys.allSatisfy({ $0 == .additionalProperties })
             else { return false }
         }
-        return try contains(.object([]), depth: depth)
+        return types.contains(.object) && required.isSubset(of: present)
     }
 
     func item(at index: Int) throws -> JSONValueSet {
@@ -80,16 +82,18 @@ final class JSONValueSet {
 
     /// A set for each alternative of the first choice that is still open; nil if there is none.
     func alternatives() throws -> [JSONValueSet]? {
+        if let knownAlternatives { return knownAlternatives }
         for (index, node) in zip(key.nodes, nodes) {
             for (branches, isOneOf) in [(node.oneOf, true), (node.anyOf, false)] where !branches.isEmpty {
                 let choice = Choice(node: index, isOneOf: isOneOf)
                 guard key.chosen[choice] == nil else { continue }
-                return try branches.map { branch in
+                knownAlternatives = try branches.map { branch in
                     var next = key
                     next.nodes.append(branch)
                     next.chosen[choice] = branch
                     return try JSONValueSet(next, in: schema, budget)
                 }
+                return knownAlternatives
             }
         }
         return nil
@@ -117,6 +121,21 @@ final class JSONValueSet {
         if values == nil, types.isSubset(of: [.null, .boolean]) { values = ["null", "true", "false"].map(JSONValue.literal) }
         try budget.charge(values?.count ?? 0)
         return try values?.filter { try contains($0, depth: depth) }
+    }
+
+    /// The `identity` of each value of an `enum` or a `const`, in order. Other keywords may exclude some of them.
+    func listedIdentities() throws -> [String]? {
+        guard let listed = nodes.compactMap(\.assertions.values).first else { return nil }
+        for identity in listed.keys { try budget.charge(identity) }
+        return listed.keys.sorted()
+    }
+
+    /// The values that are in both sets; nil unless one of them lists its values.
+    func listedValues(alsoIn other: JSONValueSet, depth: Int) throws -> [JSONValue]? {
+        for (one, two) in [(self, other), (other, self)] {
+            if let values = try one.listedValues(depth: depth) { return try values.filter { try two.contains($0, depth: depth) } }
+        }
+        return nil
     }
 
     /// True only if no value is in both sets.

@@ -123,6 +123,14 @@ final class ProtoCompatibility {
         }
         for (name, fields) in oneofs.sorted(by: { $0.key < $1.key }) {
             let known = fields.compactMap { written[$0.number] }
+            let sources = Set(known.compactMap(\.oneof)).sorted()
+            if sources.count > 1 {
+                let list = sources.joined(separator: ", ").excerpt()
+                report(
+                    "ONEOFS_MERGED", "\(read.name).\(name)",
+                    "the oneof has fields of the separate oneofs \(list) of \(direction.writer), so \(direction.reader) would drop values that are set together",
+                    direction.choose("keep the oneofs apart", "keep the fields in one oneof"))
+            }
             let moved = known.filter { $0.oneof == nil }
             guard !moved.isEmpty, known.count > 1 else { continue }
             let names = moved.map(\.name).joined(separator: ", ").excerpt()

@@ -57,11 +57,13 @@ struct CompatibilityCheck {
             versions = try versions.filter { try $0.schema.content.property(group) == own }
         }
         let isLenient = image.setting("compatibilityPolicy", of: subject)?.string == "LENIENT"
-        let deadline = CheckDeadline(operation)
+        let budget = CheckBudget(operation)
         for version in versions.suffix(level.isTransitive ? versions.count : 1).reversed() {
-            try deadline.check()
-            let old = try operation.parser.parsed(version.schema, in: image)
-            let found = try level.directions.flatMap { try schema.parsed.incompatibilities(with: old, $0, lenient: isLenient) }
+            try budget.check()
+            let old = try budget.parsed(version.schema)
+            let found = try level.directions.flatMap {
+                try schema.parsed.incompatibilities(with: old, $0, lenient: isLenient, charging: budget.steps)
+            }
             if !found.isEmpty { return found.map { "version \(version.number): \($0)" } }
         }
         return []

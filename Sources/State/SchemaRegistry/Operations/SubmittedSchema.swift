@@ -125,43 +125,29 @@ struct SubmittedSchema {
     /// Without metadata and rules of its own, the schema matches whatever a version has.
     private func newestMatch(among versions: [SubjectVersion]) throws -> SubjectVersion? {
         if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        let (deadline, contract) = (CheckDeadline(operation), try content.contract())
+        let (budget, contract) = (CheckBudget(operation), try content.contract())
         let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content
             guard other.type == content.type else { return false }
             guard hasOwnContract else { return true }
-            try deadline.check()
-            return try other.contract() == contract
+            try budget.check()
+            return try budget.contract(of: other) == contract
         }
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
         return try candidates.suffix(Self.respellingsMax).last { version in
-            try deadline.check()
-            return try isRespelling(of: version.schema)
+            try budget.check()
+            return try isRespelling(of: version.schema, budget)
         }
     }
 
-    private func isRespelling(of stored: StoredSchema) throws -> Bool {
+    private func isRespelling(of stored: StoredSchema, _ budget: CheckBudget) throws -> Bool {
         let theirs = stored.content.references
         // An Avro serializer sends its class's schema, which has the referenced types inline.
         if content.type == .avro, content.references.isEmpty, !theirs.isEmpty {
-            return try operation.parser.parsed(stored, in: operation.image).text(format: "resolved").hasSameBytes(as: parsed.canonicalText)
+            return try budget.parsed(stored).text(format: "resolved").hasSameBytes(as: parsed.canonicalText)
         }
         guard stored.isVerbatim || normalizes && !operation.request.isWrite, Set(theirs) == Set(content.references) else { return false }
-        let other = try operation.parser.parsed(stored, in: operation.image)
+        let other = try budget.parsed(stored)
         return (normalizes ? try other.normalizedText() : other.canonicalText).quoted.hasSameBytes(as: content.quotedText)
-    }
-}
-
-/// Bounds the time of comparing one schema with many versions. Each comparison has its own limit.
-struct CheckDeadline {
-    private let clock: any Clock
-    private let end: Instant
-
-    init(_ operation: RegistryOperation) { (clock, end) = (operation.clock, operation.clock.now + operation.limits.checkMax) }
-
-    func check() throws {
-        guard clock.now > end else { return }
-        throw RegistryError(
-            .tooLarge, "Comparing the schema with the subject's versions exceeds limits.schema-registry.check-max-ms: delete old versions")
     }
 }
