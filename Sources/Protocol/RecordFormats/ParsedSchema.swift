@@ -40,6 +40,8 @@ package final class ParsedSchema: Sendable {
     package let canonicalText: String
     private let model: Model
     private let limits: SchemaLimits
+    /// Whether it came as a Protobuf descriptor.
+    private let isDescriptor: Bool
 
     /// - Parameters:
     ///   - text: for Protobuf, a .proto file or its descriptor in base64.
@@ -56,6 +58,12 @@ package final class ParsedSchema: Sendable {
         let (model, canonical) = try FormatError.reporting { try Self.parse(type, text, imports, strict: strict, budget) }
         guard importBytes + canonical.utf8.count <= limits.textBytesMax else { throw tooLarge }
         (self.type, self.model, self.limits, canonicalText, textBytes) = (type, model, limits, canonical, importBytes + text.utf8.count)
+        isDescriptor = type == .protobuf && ProtoSchema.descriptorBytes(in: text) != nil
+    }
+
+    private init(_ file: ProtoFile, _ schema: ProtoSchema, text: String, like other: ParsedSchema) {
+        (type, model, limits, canonicalText) = (.protobuf, .protobuf(file, schema), other.limits, text)
+        (textBytes, isDescriptor) = (other.textBytes, false)
     }
 
     private static func parse(_ type: SchemaType, _ text: String, _ imports: [SchemaImport], strict: Bool, _ budget: StepBudget) throws
@@ -94,6 +102,32 @@ package final class ParsedSchema: Sendable {
                 try ProtoPrinter.text(of: ProtoNormalizer(schema: schema, budget: budget).normalized(file), budget)
             case .json(let document, _): document.sortedByKey.compactText
             }
+        }
+    }
+
+    /// The same text for all spellings of a schema. Nothing stores it, so unlike the normalized text it may change between releases.
+    /// - Parameter shared: is charged for the work, but does not limit it.
+    package func comparableText(charging shared: BatchBudget? = nil) throws(FormatError) -> String {
+        let budget = StepBudget(limits.stepsMax, for: "normalizing the schema")
+        defer { shared?.spend(limits.stepsMax - budget.remaining) }
+        return try FormatError.reporting {
+            switch model {
+            case .avro(let schema): return try AvroPrinter.text(of: schema.root, in: schema, as: .comparable, budget)
+            case .protobuf(let file, let schema):
+                let unified = try ProtoCustomOptions(schema, budget).unified(in: file)
+                return try ProtoPrinter.text(of: ProtoNormalizer(schema: schema, budget: budget).normalized(unified), budget)
+            case .json(let document, _): return document.sortedByKey.compactText
+            }
+        }
+    }
+
+    /// What Confluent's registry keeps of a Protobuf descriptor; nil for any other schema.
+    package func withoutCustomOptions() throws(FormatError) -> ParsedSchema? {
+        guard isDescriptor, case .protobuf(let file, let schema) = model else { return nil }
+        let budget = StepBudget(limits.stepsMax, for: "formatting the schema")
+        return try FormatError.reporting {
+            let reduced = try ProtoCustomOptions.removed(from: file)
+            return ParsedSchema(reduced, schema, text: try ProtoPrinter.text(of: reduced, budget), like: self)
         }
     }
 

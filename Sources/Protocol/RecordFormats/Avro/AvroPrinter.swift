@@ -4,6 +4,8 @@ struct AvroPrinter {
         case canonical, normalized
         /// With the referenced schemas inlined.
         case resolved
+        /// Both normalized and resolved.
+        case comparable
     }
 
     private static let keywords = AvroParser.primitives.union(["record", "enum", "fixed", "array", "map", "union"])
@@ -14,8 +16,9 @@ struct AvroPrinter {
     private var defined: Set<String>
 
     static func text(of type: Int, in schema: AvroSchema, as form: Form, _ budget: StepBudget) throws -> String {
-        let defined = form == .resolved ? [] : schema.imported
-        var printer = AvroPrinter(schema: schema, normalizes: form == .normalized, budget: budget, defined: defined)
+        let defined = form == .resolved || form == .comparable ? [] : schema.imported
+        let normalizes = form == .normalized || form == .comparable
+        var printer = AvroPrinter(schema: schema, normalizes: normalizes, budget: budget, defined: defined)
         let text = try printer.json(type, in: "", depth: 0).compactText
         try budget.charge(text)
         return text

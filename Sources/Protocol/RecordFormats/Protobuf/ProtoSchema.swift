@@ -145,14 +145,17 @@ struct ProtoSchema: Sendable {
         }
     }
 
+    /// Nil if the text is not base64.
+    static func descriptorBytes(in text: String) -> [UInt8]? { Data(base64Encoded: text).map { [UInt8]($0) } }
+
     /// Adds .proto text, or a descriptor in base64.
     mutating func add(_ source: SchemaImport, _ budget: StepBudget) throws -> ProtoFile {
-        guard let bytes = Data(base64Encoded: source.text) else {
+        guard let bytes = Self.descriptorBytes(in: source.text) else {
             let file = try ProtoParser.parse(source.text, budget)
             try add(file, at: source.name, budget)
             return file
         }
-        let descriptor = try ProtoDescriptorReader.descriptor([UInt8](bytes), budget)
+        let descriptor = try ProtoDescriptorReader.descriptor(bytes, budget)
         let draft = try ProtoDescriptorReader(descriptor: descriptor, schema: self, budget: budget).file()
         try add(draft, at: source.name, budget)
         guard source.name == Self.rootFile else { return draft }

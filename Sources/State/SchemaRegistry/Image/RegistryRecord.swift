@@ -34,7 +34,7 @@ enum RegistryRecord: Sendable {
         switch self {
         case .version(let key, let version):
             guard let version else { return nil }
-            let (schema, verbatim) = (version.schema, version.schema.isVerbatim ? #""verbatim":true,"# : "")
+            let (schema, verbatim) = (version.schema, version.schema.isImported ? #""verbatim":true,"# : "")
             return #"{"subject":\#(key.subject.quoted),"version":\#(key.number),"id":\#(schema.id),"guid":"\#(schema.guid)","#
                 + #""deleted":\#(version.isDeleted),\#(verbatim)\#(schema.content.members)}"#
         case .subjectDeletion(let subject, let last): return last.map { #"{"subject":\#(subject.quoted),"version":\#($0)}"# }
@@ -98,12 +98,12 @@ enum RegistryRecord: Sendable {
             references: try SchemaReference.list(head["references"], in: key.subject.context), metadata: head["metadata"]?.compactText,
             ruleSet: head["ruleSet"]?.compactText)
         let guid = try need(SchemaGUID(head["guid"]?.string ?? ""))
-        let isVerbatim = head["verbatim"] != nil
+        let isImported = head["verbatim"] != nil
         // Hashing needs the text, so it is left out where the result is known.
-        let mayDiffer = content.metadata != nil || content.ruleSet != nil || isVerbatim
+        let mayDiffer = content.metadata != nil || content.ruleSet != nil || isImported
         let contentGUID = try (mayDiffer ? SchemaGUID.hashing(content) : nil) ?? guid
         let schema = StoredSchema(
-            id: try need(head["id"]?.int32), guid: guid, contentGUID: contentGUID, content: content, isVerbatim: isVerbatim)
+            id: try need(head["id"]?.int32), guid: guid, contentGUID: contentGUID, content: content, isImported: isImported)
         return .version(key, SubjectVersion(number: key.number, isDeleted: head["deleted"]?.boolean == true, schema: schema))
     }
 }

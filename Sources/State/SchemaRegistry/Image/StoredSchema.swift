@@ -63,11 +63,11 @@ final class StoredSchema: Sendable {
     /// The one that follows from the content. It differs if an import or release 0.4.0 chose ``guid``. Both identify the schema.
     let contentGUID: SchemaGUID
     let content: SchemaContent
-    /// The text was imported as it is, and differs from its canonical form.
-    let isVerbatim: Bool
+    /// Another registry has written the text. Release 0.4.0 noted that only if the text was not canonical.
+    let isImported: Bool
 
-    init(id: Int32, guid: SchemaGUID, contentGUID: SchemaGUID, content: SchemaContent, isVerbatim: Bool) {
-        (self.id, self.guid, self.contentGUID, self.content, self.isVerbatim) = (id, guid, contentGUID, content, isVerbatim)
+    init(id: Int32, guid: SchemaGUID, contentGUID: SchemaGUID, content: SchemaContent, isImported: Bool) {
+        (self.id, self.guid, self.contentGUID, self.content, self.isImported) = (id, guid, contentGUID, content, isImported)
     }
 }
 

@@ -53,7 +53,7 @@ struct SchemaRegistration {
         }
         let numbered = try schema.numbered(number)
         let stored = StoredSchema(
-            id: try id(for: numbered), guid: numbered.guid, contentGUID: numbered.guid, content: numbered.content, isVerbatim: false)
+            id: try id(for: numbered), guid: numbered.guid, contentGUID: numbered.guid, content: numbered.content, isImported: false)
         return try change(SubjectVersion(number: number, schema: image.schemas[place(stored.id)]?.schema ?? stored), isNew: true)
     }
 
@@ -77,8 +77,7 @@ struct SchemaRegistration {
             }
             return try change(existing, isNew: false)
         }
-        let isVerbatim = guid != schema.guid || !schema.parsed.canonicalText.quoted.hasSameBytes(as: schema.content.quotedText)
-        let stored = known ?? StoredSchema(id: id, guid: guid, contentGUID: schema.guid, content: schema.content, isVerbatim: isVerbatim)
+        let stored = known ?? StoredSchema(id: id, guid: guid, contentGUID: schema.guid, content: schema.content, isImported: true)
         return try change(SubjectVersion(number: schema.version ?? nextVersion(), schema: stored), isNew: true)
     }
 

@@ -4,9 +4,6 @@ import RecordFormats
 
 /// The schema in a request's body, parsed, and in the form in which it would be stored.
 struct SubmittedSchema {
-    /// A look-up parses at most this many versions that may be the same schema in another spelling.
-    private static let respellingsMax = 100
-
     private(set) var content: SchemaContent
     private(set) var guid: SchemaGUID
     let parsed: ParsedSchema
@@ -134,20 +131,6 @@ struct SubmittedSchema {
             return try budget.contract(of: other) == contract
         }
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        return try candidates.suffix(Self.respellingsMax).last { version in
-            try budget.check()
-            return try isRespelling(of: version.schema, budget)
-        }
-    }
-
-    private func isRespelling(of stored: StoredSchema, _ budget: CheckBudget) throws -> Bool {
-        let theirs = stored.content.references
-        // An Avro serializer sends its class's schema, which has the referenced types inline.
-        if content.type == .avro, content.references.isEmpty, !theirs.isEmpty {
-            return try budget.parsed(stored).text(format: "resolved").hasSameBytes(as: parsed.canonicalText)
-        }
-        guard stored.isVerbatim || normalizes && !operation.request.isWrite, Set(theirs) == Set(content.references) else { return false }
-        let other = try budget.parsed(stored)
-        return (normalizes ? try other.normalizedText() : other.canonicalText).quoted.hasSameBytes(as: content.quotedText)
+        return try RespellingSearch(for: content, parsed: parsed, normalizes: normalizes, budget).find(among: candidates)
     }
 }
