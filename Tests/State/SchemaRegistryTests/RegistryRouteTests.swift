@@ -167,9 +167,13 @@ import Testing
         #expect(try registry.call("GET /schemas").json.items?.count == 1)
     }
 
-    @Test func onlyNormalizationChecksAvroDefaults() throws {
+    @Test func anInvalidAvroDefaultRejectsOnlyNewSchemasAndCanBeAllowed() throws {
         let schema = #"{"type":"record","name":"R","fields":[{"name":"a","type":"string","default":null}]}"#
+        #expect(try registry.register("s", schema).text.contains("set validateNewSchemas to false"))
+        try registry.call("PUT /config/s", #"{"validateNewSchemas":false}"#)
         #expect(try registry.post("/subjects/s/versions?normalize=true", schema).text.contains("the default of R.a is not valid"))
+        #expect(try registry.register("s", schema).id == 1)
+        try registry.call("DELETE /config/s")
         #expect(try registry.register("s", schema).id == 1)
     }
 

@@ -53,7 +53,7 @@ final class TestRegistry {
         case .success(let request): text = try serve(request).body
         case .failure(let error): text = RegistryResponse(failure: error).body
         }
-        return Reply(text: text, json: try JSONValue(text: text))
+        return Reply(text: text, json: try JSONValue(text: text.isEmpty ? "null" : text))
     }
 
     /// - Parameter more: further members of the body, each with a comma after it.

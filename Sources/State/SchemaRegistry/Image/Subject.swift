@@ -34,6 +34,11 @@ struct Subject: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.init(String(decoding: name, as: UTF8.self), in: String(decoding: own, as: UTF8.self))
     }
 
+    /// - Parameter text: `NAME`, `.NAME` or `:.NAME:`.
+    init(parsingContext text: String) throws {
+        self.init("", in: try Subject(parsing: ":." + text.trimmingPrefix(":").trimmingPrefix(".")).context)
+    }
+
     var isContext: Bool { name.text.isEmpty }
 
     /// Where its configuration and mode may be set, the most specific first.

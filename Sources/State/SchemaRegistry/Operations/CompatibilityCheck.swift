@@ -43,10 +43,18 @@ struct CompatibilityCheck {
     }
 
     private func verdict(_ versions: [SubjectVersion]) throws -> String {
-        let schema = try SubmittedSchema(operation, subject)
-        if let defect = schema.defect, try schema.match(among: versions) == nil { throw defect }
-        let found = try problems(of: schema, with: versions)
-        let messages = operation.request.flag("verbose") ? #","messages":\#(found.map(\.quoted).jsonArray)"# : ""
+        let isVerbose = operation.request.flag("verbose")
+        let found: [String]
+        do {
+            let schema = try SubmittedSchema(operation, subject)
+            if let defect = schema.defect, try schema.match(among: versions) == nil { throw defect }
+            found = try problems(of: schema, with: versions)
+        } catch let error as FormatError where isVerbose && !error.isOverLimit {
+            found = ["Invalid schema: \(error)"]
+        } catch let error as RegistryError where isVerbose && error.code == .invalidSchema {
+            found = [error.description]
+        }
+        let messages = isVerbose ? #","messages":\#(found.map(\.quoted).jsonArray)"# : ""
         return #"{"is_compatible":\#(found.isEmpty)\#(messages)}"#
     }
 

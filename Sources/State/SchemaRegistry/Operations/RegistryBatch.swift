@@ -33,7 +33,7 @@ package struct RegistryBatch: Sendable {
             // A record that no node can load would stop the registry for good.
             for record in change.records { _ = try RegistryRecord(key: Array(record.key.utf8), value: record.value.map { Array($0.utf8) }) }
             for record in change.records { append(record) }
-            return RegistryResponse(change.body)
+            return RegistryResponse(status: change.body.isEmpty ? 204 : 200, change.body)
         } catch {
             return error is SchemaRegistration.TooEarly ? nil : RegistryResponse(failure: error)
         }

@@ -1,5 +1,6 @@
 import Authorization
 package import Environment
+import HashTreeCollections
 import KafkaProtocol
 import RecordFormats
 
@@ -8,6 +9,7 @@ package struct RegistryOperation: Sendable {
     /// A response, and the records that must be committed before it is sent.
     struct Change {
         var records: [RegistryRecord] = []
+        /// Empty for status 204.
         var body: String
     }
 
@@ -90,8 +92,15 @@ package struct RegistryOperation: Sendable {
         case .deleteConfig(let subject): return try settings.deleteConfig(of: subject)
         case .setMode(let subject): return try settings.setMode(of: subject)
         case .deleteMode(let subject): return try settings.deleteMode(of: subject)
+        case .deleteContext(let context): return try deleteContext(context.context)
         }
         return Change(body: body)
+    }
+
+    /// A context is listed only while it has subjects, so there is nothing to remove. Its ids stay retired.
+    private func deleteContext(_ context: String) throws -> Change {
+        guard image.subjects.keys.contains(where: { $0.context == context }) else { return Change(body: "") }
+        throw RegistryError(.contextNotEmpty, "The specified context '\(context)' is not empty: delete its subjects permanently first")
     }
 
     /// Follows an alias. The client needs the ACL on both subjects.
@@ -124,18 +133,24 @@ package struct RegistryOperation: Sendable {
 
     // MARK: - Responses
 
-    /// Applies the parameter `format`.
+    /// Applies the parameters `format` and `referenceFormat`.
     func content(of schema: StoredSchema) throws -> SchemaContent {
-        guard let format = request["format"] else { return schema.content }
-        if format.lowercased() == "resolved" { _ = try ParsedSchemas.imports(of: schema.content.references, in: image, access: access) }
         var content = schema.content
+        if request["referenceFormat"]?.lowercased() == "qualified" {
+            for (index, reference) in content.references.enumerated() where reference.target.subject.context != Subject.defaultContext {
+                content.references[index].subjectText = reference.target.subject.description
+            }
+        }
+        guard let format = request["format"] else { return content }
+        if format.lowercased() == "resolved" { _ = try ParsedSchemas.imports(of: schema.content.references, in: image, access: access) }
         content.quotedText = try parser.parsed(schema, in: image).text(format: format.lowercased()).quoted
         return content
     }
 
-    func json(of version: SubjectVersion, in subject: Subject) throws -> String {
+    /// - Parameter more: further members, each with a comma after it.
+    func json(of version: SubjectVersion, in subject: Subject, more: String = "") throws -> String {
         let (schema, deleted) = (version.schema, version.isDeleted ? #""deleted":true,"# : "")
-        let members = try content(of: schema).members
+        let members = try more + content(of: schema).members
         return
             #"{"subject":\#(subject.quoted),"version":\#(version.number),"id":\#(schema.id),"guid":"\#(schema.guid)",\#(deleted)\#(members)}"#
     }

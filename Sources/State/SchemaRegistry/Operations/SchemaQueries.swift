@@ -32,10 +32,7 @@ struct SchemaQueries {
     }
 
     func schema(_ id: Int32, _ part: RegistryRoute.SchemaPart) throws -> String {
-        let subject = try hint()
-        // A deserializer does not know in which context a record's schema is. The one in which its subject has that id is meant.
-        let searched = subject.context == Subject.defaultContext && !subject.isContext ? image.contexts : []
-        let context = searched.first { has(id, Subject(subject.name.text, in: $0)) } ?? subject.context
+        let context = context(of: id, for: try hint())
         guard let entry = image.schemas[ContextID(context: context, id: id)] else {
             throw RegistryError(.noSchema, "Schema \(id) not found")
         }
@@ -59,6 +56,12 @@ struct SchemaQueries {
         return listsIDs ? shown.map { #"{"context":\#($0.id.context.quoted),"id":\#($0.id.id)}"# }.jsonArray : try json(first.entry.schema)
     }
 
+    /// A deserializer does not know in which context a record's schema is. The one in which its subject has that id is meant.
+    private func context(of id: Int32, for subject: Subject) -> String {
+        let searched = subject.context == Subject.defaultContext && !subject.isContext ? image.contexts : []
+        return searched.first { has(id, Subject(subject.name.text, in: $0)) } ?? subject.context
+    }
+
     private func hint() throws -> Subject { try image.target(of: Subject(parsing: request["subject"] ?? "", in: request.context)) }
 
     private func has(_ id: Int32, _ subject: Subject) -> Bool { image.subjects[subject]?.contains { $0.schema.id == id } ?? false }
@@ -69,6 +72,18 @@ struct SchemaQueries {
 
     func json(_ schema: StoredSchema, maxID: Int32? = nil) throws -> String {
         let maximum = maxID.map { #""maxId":\#($0),"# } ?? ""
-        return #"{"guid":"\#(schema.guid)",\#(maximum)\#(try operation.content(of: schema).members)}"#
+        return #"{\#(try use(of: schema))"guid":"\#(schema.guid)",\#(maximum)\#(try operation.content(of: schema).members)}"#
+    }
+
+    /// The members that name the version in which the request's subject has the schema; empty if there is none.
+    private func use(of schema: StoredSchema) throws -> String {
+        guard case .schema = request.route else { return "" }
+        let named = try hint()
+        guard !named.isContext else { return "" }
+        let subject = has(schema.id, named) ? named : Subject(named.name.text, in: context(of: schema.id, for: named))
+        let versions = image.subjects[subject] ?? []
+        let found = versions.last { $0.schema.id == schema.id && !$0.isDeleted } ?? versions.last { $0.schema.id == schema.id }
+        guard let found, operation.access.shows(subject) else { return "" }
+        return #""subject":\#(subject.quoted),"version":\#(found.number),"id":\#(schema.id),"#
     }
 }

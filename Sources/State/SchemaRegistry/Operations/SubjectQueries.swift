@@ -19,7 +19,8 @@ struct SubjectQueries {
         for subject in image.subjects.keys where !shown.contains(subject.context) && operation.access.shows(subject) {
             shown.insert(subject.context)
         }
-        return try request.page(shown.sorted()).map(\.quoted).jsonArray
+        let prefix = request["contextPrefix"] ?? ""
+        return try request.page(shown.filter { $0.hasPrefix(prefix) }.sorted()).map(\.quoted).jsonArray
     }
 
     func names() throws -> String {
@@ -28,11 +29,32 @@ struct SubjectQueries {
     }
 
     func schemas() throws -> String {
+        if let name = ["resourceType", "associationType", "lifecycle"].first(where: { request[$0] != nil }) {
+            throw RegistryError(.notPermitted, "The parameter \(name) is not supported, because there are no associations")
+        }
         let found = try subjects(for: .read, defaultPrefix: "").flatMap { subject in
             let versions = image.versions(of: subject, withDeleted: true).filter { request.lists(deleted: $0.isDeleted) }
             return versions.suffix(request.flag("latestOnly") ? 1 : versions.count).map { (subject, $0) }
         }
-        return try list(found) { try operation.json(of: $0.1, in: $0.0) }
+        let aliases = request.flag("aliases") ? try aliasesByTarget() : [:]
+        return try list(found.filter { try hasWantedRule($0.1.schema.content) }) { subject, version in
+            let names = aliases[subject].map { #""aliases":\#($0.sorted().map(\.quoted).jsonArray),"# }
+            return try operation.json(of: version, in: subject, more: names ?? "")
+        }
+    }
+
+    private func aliasesByTarget() throws -> [Subject: [Subject]] {
+        var aliases: [Subject: [Subject]] = [:]
+        for subject in image.configs.keys where operation.access.shows(subject) {
+            let target = try image.target(of: subject)
+            if target != subject { aliases[target, default: []].append(subject) }
+        }
+        return aliases
+    }
+
+    private func hasWantedRule(_ content: SchemaContent) throws -> Bool {
+        guard let type = request["ruleType"] else { return true }
+        return try content.ruleSet.map { try JSONValue(text: $0) }?.rules.contains { $0["type"]?.string == type } ?? false
     }
 
     private func subjects(for needed: AccessOperation, defaultPrefix: String) throws -> [Subject] {
@@ -58,10 +80,11 @@ struct SubjectQueries {
     }
 
     func versions(of subject: Subject) throws -> String {
-        let all = image.versions(of: subject, withDeleted: request.lists(deleted: true))
-        guard !all.isEmpty else { throw RegistryError.missing(subject) }
         let negates = request.flag("deletedAsNegative")
-        return try list(all.filter { request.lists(deleted: $0.isDeleted) }) { "\($0.isDeleted && negates ? -$0.number : $0.number)" }
+        let all = image.versions(of: subject, withDeleted: negates || request.lists(deleted: true))
+        guard !all.isEmpty else { throw RegistryError.missing(subject) }
+        let shown = all.filter { negates && $0.isDeleted || request.lists(deleted: $0.isDeleted) }
+        return try list(shown) { "\($0.isDeleted && negates ? -$0.number : $0.number)" }
     }
 
     func version(_ number: Int32?, of subject: Subject, _ part: RegistryRoute.VersionPart) throws -> String {
@@ -71,7 +94,7 @@ struct SubjectQueries {
         case .schema: return try operation.content(of: version.schema).text()
         case .referencedby:
             let users = (image.referrers[VersionKey(subject: subject, number: version.number)] ?? []).compactMap { image[$0] }
-            return try list(Set(users.filter { !$0.isDeleted }.map(\.schema.id)).sorted()) { "\($0)" }
+            return try list(Set(users.filter { request.lists(deleted: $0.isDeleted) }.map(\.schema.id)).sorted()) { "\($0)" }
         }
     }
 

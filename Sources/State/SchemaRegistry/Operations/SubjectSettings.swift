@@ -4,6 +4,8 @@ import RecordFormats
 /// Reads and changes the configurations and modes of subjects and contexts.
 struct SubjectSettings {
     private static let configBytesMax = 64 << 10
+    /// A recursive deletion is one batch. With more modes than these it is rejected.
+    private static let deletedModesMax = 10_000
     private static let standard = JSONValue.object([JSONValue.Member(name: "compatibilityLevel", value: .string("BACKWARD"))])
 
     private let operation: RegistryOperation
@@ -18,7 +20,7 @@ struct SubjectSettings {
         try operation.access.require(.describeConfigs, on: subject)
     }
 
-    private func inherits(_ subject: Subject) -> Bool { subject == .defaults || request.flag("defaultToGlobal") }
+    private func inherits(_ subject: Subject) -> Bool { subject == .defaults || subject == .global || request.flag("defaultToGlobal") }
 
     // MARK: - Configurations
 
@@ -28,28 +30,37 @@ struct SubjectSettings {
         guard let own = image.configs[subject] else {
             throw RegistryError(.noConfig, "Subject '\(subject)' does not have subject-level compatibility configured")
         }
-        return own.compactText
+        // Clients expect a level in every configuration.
+        let level = image.setting("compatibilityLevel", of: subject).map { JSONValue.object([.init(name: "compatibilityLevel", value: $0)]) }
+        return (level ?? Self.standard).overlaid(with: own).compactText
     }
 
     private func effectiveConfig(of subject: Subject) -> String {
         subject.scopes.reversed().compactMap { image.configs[$0] }.reduce(Self.standard) { $0.overlaid(with: $1) }.compactText
     }
 
-    /// Changes the settings that the request names, and keeps the others.
+    /// Changes the settings that the request names, and keeps the others. A null removes a setting.
     func setConfig(of subject: Subject) throws -> RegistryOperation.Change {
         try operation.requireWritable(subject)
         guard request.body.readableBytes <= Self.configBytesMax else {
             throw RegistryError(.tooLarge, "A configuration may have \(Self.configBytesMax) bytes")
         }
-        let accepted = try (request.json().members ?? []).compactMap { member in
+        let members = try request.json().members ?? []
+        let accepted = try members.compactMap { member in
             try member.value.isNull ? nil : checked(member, of: subject).map { JSONValue.Member(name: member.name, value: $0) }
         }
-        guard !accepted.isEmpty else { throw RegistryError(.invalidLevel, "Invalid compatibility level: the request sets nothing") }
-        try operation.requireRoom(for: request.body.readableBytes)
-        let stored = accepted.map { JSONValue.Member(name: $0.name == "compatibility" ? "compatibilityLevel" : $0.name, value: $0.value) }
-        let config = (image.configs[subject] ?? .object([])).overlaid(with: .object(stored))
+        let removed = Set(members.filter(\.value.isNull).map { Self.storedName($0.name) })
+        guard !accepted.isEmpty || !removed.isEmpty else {
+            throw RegistryError(.invalidLevel, "Invalid compatibility level: the request sets nothing")
+        }
+        if !accepted.isEmpty { try operation.requireRoom(for: request.body.readableBytes) }
+        let kept = (image.configs[subject]?.members ?? []).filter { !removed.contains($0.name) }
+        let stored = accepted.map { JSONValue.Member(name: Self.storedName($0.name), value: $0.value) }
+        let config = kept.isEmpty && stored.isEmpty ? nil : JSONValue.object(kept).overlaid(with: .object(stored))
         return RegistryOperation.Change(records: [.config(subject, config)], body: JSONValue.object(accepted).compactText)
     }
+
+    private static func storedName(_ name: String) -> String { name == "compatibility" ? "compatibilityLevel" : name }
 
     /// - Returns: nil for an unknown setting. Newer clients may send some.
     private func checked(_ member: JSONValue.Member, of subject: Subject) throws -> JSONValue? {
@@ -70,7 +81,7 @@ struct SubjectSettings {
             if !target.isContext { try operation.access.require(.read, on: target) }
             isValid = value.string == "" || !subject.isContext && !target.isContext
         case "compatibilityGroup": isValid = value.string != nil
-        case "normalize", "validateFields", "validateRules": isValid = value.boolean != nil
+        case "normalize", "validateFields", "validateNewSchemas", "validateRules": isValid = value.boolean != nil
         case "defaultMetadata", "overrideMetadata": return try DataContract.Part.metadata.canonical(value)
         case "defaultRuleSet", "overrideRuleSet":
             let ruleSet = try DataContract.Part.ruleSet.canonical(value)
@@ -129,7 +140,15 @@ struct SubjectSettings {
     }
 
     func deleteMode(of subject: Subject) throws -> RegistryOperation.Change {
-        guard let mode = image.modes[subject] ?? (subject == .defaults ? .readWrite : nil) else { throw RegistryError.missing(subject) }
-        return RegistryOperation.Change(records: [.mode(subject, nil)], body: json(mode))
+        let isRecursive = subject.isContext && request.flag("recursive")
+        guard let mode = image.modes[subject] ?? (subject == .defaults || isRecursive ? .readWrite : nil) else {
+            throw RegistryError.missing(subject)
+        }
+        let inner = isRecursive ? image.modes.keys.filter { $0.context == subject.context && !$0.isContext }.sorted() : []
+        guard inner.count <= Self.deletedModesMax else {
+            throw RegistryError(.tooLarge, "More than \(Self.deletedModesMax) subjects have a mode: delete some of these modes one by one")
+        }
+        for each in inner { try operation.access.require(.alterConfigs, on: each) }
+        return RegistryOperation.Change(records: ([subject] + inner).map { .mode($0, nil) }, body: json(mode))
     }
 }

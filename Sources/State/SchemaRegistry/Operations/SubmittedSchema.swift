@@ -26,6 +26,7 @@ struct SubmittedSchema {
         hasOwnContract = body.given("metadata") != nil || body.given("ruleSet") != nil
         claimedVersion = body["metadata"]?["properties"]?[SchemaContent.versionProperty].flatMap { $0.integer ?? Int($0.string ?? "") }
         normalizes = !isImport && (operation.request.flag("normalize") || image.setting("normalize", of: subject)?.boolean == true)
+        let validates = !isImport && image.setting("validateNewSchemas", of: subject)?.boolean != false
         let latest = isImport ? nil : image.versions(of: subject).last?.schema.content
 
         var content: SchemaContent
@@ -49,15 +50,14 @@ struct SubmittedSchema {
         let imports = try ParsedSchemas.imports(of: content.references, in: image, access: operation.access)
         let parsed: ParsedSchema
         do {
-            parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: !isImport)
+            parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: validates)
         } catch {
             if error.isOverLimit { throw error }
             parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: false)
             defect = error
         }
-        if normalizes, defect == nil {
-            do { try parsed.checkDefaults() } catch { defect = error }
-        }
+        if let lostTags = try Self.tagDefect(in: body, after: latest) { defect = lostTags }
+        if validates || normalizes, defect == nil { defect = Self.defaultsDefect(of: parsed, normalizes: normalizes) }
         if !isImport { content.quotedText = (normalizes ? try parsed.normalizedText() : parsed.canonicalText).quoted }
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
@@ -67,6 +67,28 @@ struct SubmittedSchema {
         // Quoting can double a text.
         try Self.checkSize(content.byteCount / 2, operation.limits)
         (self.content, self.parsed, guid) = (content, parsed, try SchemaGUID(of: content))
+    }
+
+    private static func defaultsDefect(of parsed: ParsedSchema, normalizes: Bool) -> (any Error)? {
+        do {
+            try parsed.checkDefaults()
+            return nil
+        } catch {
+            if normalizes || error.isOverLimit { return error }
+            return FormatError("\(error). Correct it, or set validateNewSchemas to false in the subject's configuration")
+        }
+    }
+
+    /// Rules find the fields to encrypt by their tags, so a request that edits tags must not succeed without that.
+    /// - Returns: an error if a new version would lose tags that it should inherit.
+    private static func tagDefect(in body: JSONValue, after latest: SchemaContent?) throws -> (any Error)? {
+        func refusal(_ name: String) -> RegistryError {
+            RegistryError(.notPermitted, "\(name) is not supported: write the tags in the schema, or in metadata.tags")
+        }
+        for name in ["schemaTagsToAdd", "schemaTagsToRemove"] where body.given(name) ?? .array([]) != .array([]) { throw refusal(name) }
+        guard body["propagateSchemaTags"]?.boolean == true, let text = latest?.quotedText else { return nil }
+        let hasTags = ["confluent:tags", "confluent.field_meta", "confluent.message_meta"].contains { text.contains($0) }
+        return hasTags ? refusal("propagateSchemaTags") : nil
     }
 
     private static func checkSize(_ bytes: Int, _ limits: RegistryLimits) throws {

@@ -3,7 +3,8 @@ import RecordFormats
 extension JSONValue {
     init(text: String) throws { try self.init(parsing: ArraySlice(text.utf8)) }
 
-    var int32: Int32? { integer.flatMap { Int32(exactly: $0) } }
+    /// Confluent accepts a number in quotes too.
+    var int32: Int32? { string.flatMap { Int32($0) } ?? integer.flatMap { Int32(exactly: $0) } }
 
     /// A member, unless it is null. Clients send null for what they leave out.
     func given(_ name: String) -> JSONValue? { self[name].flatMap { $0.isNull ? nil : $0 } }

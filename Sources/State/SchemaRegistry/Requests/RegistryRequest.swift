@@ -5,6 +5,8 @@ import RecordFormats
 /// A request of the REST API, with its route. The body is not parsed yet, so an event loop may create it.
 package struct RegistryRequest: Sendable {
     private static let targetBytesMax = 8 << 10
+    /// Confluent's parameters that Martlet does not implement. A name that Confluent does not know is ignored, because its clients send some.
+    private static let unsupported = ["findTags"]
 
     package let method: String
     /// The path and the query, percent-encoded.
@@ -26,12 +28,15 @@ package struct RegistryRequest: Sendable {
         }
         var path = try halves[0].split(separator: UInt8(ascii: "/")).map { try Self.decode($0, isQuery: false) }
         if path.count > 2, path[0] == "contexts" {
-            context = try Subject(parsing: ":." + path[1].trimmingPrefix(":").trimmingPrefix(".")).context
+            context = try Subject(parsingContext: path[1]).context
             path.removeFirst(2)
         } else {
             context = Subject.defaultContext
         }
         route = try RegistryRoute(method == "HEAD" ? "GET" : method, path, in: context)
+        if let name = Self.unsupported.first(where: { self[$0] != nil }) {
+            throw RegistryError(.notPermitted, "The parameter \(name) is not supported")
+        }
     }
 
     private static func decode(_ encoded: ArraySlice<UInt8>, isQuery: Bool) throws -> String {

@@ -33,6 +33,7 @@ enum RegistryRoute: Sendable {
     case deleteConfig(Subject)
     case setMode(Subject)
     case deleteMode(Subject)
+    case deleteContext(Subject)
 
     /// The ACL that a write needs; nil for a read.
     var change: (AccessOperation, Subject)? {
@@ -40,6 +41,7 @@ enum RegistryRoute: Sendable {
         case .register(let subject): (.write, subject)
         case .deleteSubject(let subject), .deleteVersion(let subject, _): (.delete, subject)
         case .setConfig(let subject), .deleteConfig(let subject), .setMode(let subject), .deleteMode(let subject): (.alterConfigs, subject)
+        case .deleteContext(let context): (.alterConfigs, context)
         case .constant, .clusterID, .contexts, .subjects, .schemas, .schema, .guid, .versions, .version, .latestWithMetadata, .lookUp,
             .checkSubject, .checkVersion, .config, .mode:
             nil
@@ -82,9 +84,13 @@ enum RegistryRoute: Sendable {
         case ("config", 1...2): return try ["GET": .config(subject(1)), "PUT": .setConfig(subject(1)), "DELETE": .deleteConfig(subject(1))]
         case ("mode", 1...2): return try ["GET": .mode(subject(1)), "PUT": .setMode(subject(1)), "DELETE": .deleteMode(subject(1))]
         case ("contexts", 1): return ["GET": .contexts]
+        case ("contexts", 2): return ["DELETE": .deleteContext(try Subject(parsingContext: path[1]))]
         // Current serializers ask for a topic's associations before they choose its subject.
         case ("associations", 3...4): return ["GET": .constant("[]")]
         case ("v1", 3) where path[1] == "metadata" && path[2] == "id": return ["GET": .clusterID]
+        // Tools choose their features by this number, so it is the release of Confluent's whose API is served.
+        case ("v1", 3) where path[1] == "metadata" && path[2] == "version":
+            return ["GET": .constant(#"{"version":"8.3.1","commitId":"martlet"}"#)]
         case ("", 0): return ["GET": .constant("{}"), "POST": .constant("{}")]
         default: return [:]
         }

@@ -155,9 +155,11 @@ struct CheckSchema: AsyncParsableCommand {
             let isNew = try await registry.versions(of: schema.subject).isEmpty
             if isNew { Console.note("\(schema.subject) has no version yet, so every valid schema is compatible") }
             let version = against.map { "/\($0)" } ?? (isNew ? "/latest" : "")
-            let response = try await registry.send(
-                "POST", "/compatibility\(schema.path)/versions\(version)?verbose=true&normalize=\(schema.normalize)", body)
+            let path = "/compatibility\(schema.path)/versions\(version)?normalize=\(schema.normalize)"
+            let response = try await registry.send("POST", "\(path)&verbose=true", body)
             guard let isCompatible = response["is_compatible"]?.boolean else { throw FormatError("the registry did not return a verdict") }
+            // A verbose check calls an invalid schema incompatible. A plain one fails, which gives the other exit status.
+            if !isCompatible { try await registry.send("POST", path, body) }
             return Verdict(
                 subject: schema.subject, compatible: isCompatible, compatibility: try await registry.compatibility(of: schema.subject),
                 messages: response["messages"]?.items?.compactMap(\.string) ?? [])
