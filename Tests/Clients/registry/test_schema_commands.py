@@ -4,6 +4,8 @@ import datetime
 import http.server
 import json
 import pathlib
+import re
+import shlex
 import threading
 from collections.abc import Callable, Iterator
 
@@ -114,6 +116,50 @@ def test_an_import_keeps_ids_can_be_repeated_and_reports_conflicts(new_node: Cal
     assert f"money, version 4: Overwrite new schema with id {taken} is not permitted" in output and "its reference Money was not imported" in output
     run("--context", "old")
     assert call(target, "GET", "/subjects/:.old:money/versions/4")["id"] == taken
+
+
+def test_an_import_ends_with_a_comparison_whose_remedies_work(new_node: Callable[..., Node]) -> None:
+    source, target = new_node(REGISTRY), new_node(REGISTRY)
+    guid = "00000000-0000-0000-0000-000000000007"
+
+    def run(status: int = 0) -> str:
+        return target.martlet("schemas", "import", "--from", url(source), status=status)
+
+    def plant(node: Node, subject: str, **members: object) -> None:
+        call(node, "PUT", f"/mode/{subject}", {"mode": "IMPORT"})
+        call(node, "POST", f"/subjects/{subject}/versions", {"schema": record(subject), **members})
+        call(node, "DELETE", f"/mode/{subject}")
+
+    for subject, field in (("orders", "a"), ("orders", "b"), ("all gone", "c")):
+        register(source, subject, record(field))
+    call(source, "PUT", "/config/orders", {"normalize": True})
+    call(source, "PUT", "/mode/orders", {"mode": "READONLY"})
+    for alias in ("kept", "dropped"):
+        call(source, "PUT", f"/config/{alias}", {"alias": "orders"})
+    run()
+    assert call(target, "GET", "/subjects/kept/versions") == [1, 2]
+
+    for path in ("/mode/orders", "/config/dropped", "/subjects/orders/versions/2", "/subjects/orders/versions/2?permanent=true", "/subjects/all gone",
+                 "/subjects/all gone?permanent=true"):
+        call(source, "DELETE", path)
+    call(source, "PUT", "/config/orders", {"normalize": None, "compatibility": "FULL"})
+    plant(source, "headers", id=7, guid=guid)
+    plant(target, "headers", id=7)
+    output = run(status=1)
+    for difference in ("orders, version 2: it is live here", "all gone, version 1: it is live here", "dropped: alias is not set in the source",
+                       "orders: normalize is not set in the source", "orders: its mode is not set in the source", f"its GUID {guid} is unknown"):
+        assert difference in output
+    for remedy, permanently in dict.fromkeys(re.findall(r"`([^`]+)`(, then the same with --permanent)?", output)):
+        program, *words = shlex.split(remedy)
+        if program == "DELETE":
+            call(target, program, words[0])
+            continue
+        target.martlet(*words)
+        if permanently:
+            target.martlet(*words, "--permanent")
+    run()
+    assert call(target, "GET", "/subjects/orders/versions/latest")["version"] == 1
+    assert SchemaRegistryClient({"url": url(target)}).get_schema_by_guid(guid).schema_str == record("headers")
 
 
 def produced(node: Node, topic: str, lines: str, *words: str) -> bytes:

@@ -15,6 +15,9 @@ package struct RegistryClient: Sendable {
         package var description: String
     }
 
+    /// Each may have a megabyte.
+    private static let schemasPerPage = 20
+
     private let patience: Duration
     private let exchange: @Sendable (_ method: String, _ target: String, _ body: [UInt8]) async throws -> RegistryReply
 
@@ -97,6 +100,31 @@ package struct RegistryClient: Sendable {
             if added.isEmpty { return names }
             names += added
         }
+    }
+
+    /// The subjects that stand for another. No route lists them by themselves, and a registry may not report them at all.
+    func aliases() async throws -> [String] {
+        // Some registries lack the route, and say so without an error code.
+        guard try await ![404, 405, 501].contains(exchange("GET", "/schemas?latestOnly=true&limit=1", []).status) else { return [] }
+        var (aliases, seen) = (Set<String>(), Set<String>())
+        while true {
+            let query = "aliases=true&latestOnly=true&subjectPrefix=%3A*%3A&limit=\(Self.schemasPerPage)&offset=\(seen.count)"
+            let page = try await send("GET", "/schemas?\(query)").items ?? []
+            let count = seen.count
+            for schema in page {
+                seen.insert(RecordSchema.percentEncoded(schema["subject"]?.string ?? ""))
+                aliases.formUnion(schema["aliases"]?.items?.compactMap(\.string) ?? [])
+            }
+            if seen.count == count { return aliases.sorted() }
+        }
+    }
+
+    func ownMode(of subject: String) async throws -> String? { try await find(Self.path("mode", subject))?["mode"]?.string }
+
+    /// The mode of the whole registry is not copied, because a migration makes that read-only. Some registries report it for each subject.
+    func modeToCopy(of subject: String) async throws -> String? {
+        guard let own = try await ownMode(of: subject), own != "IMPORT" else { return nil }
+        return try await ownMode(of: "") == own ? nil : own
     }
 
     /// In ascending order; empty if the subject does not exist.

@@ -10,6 +10,8 @@ package final class RegistryImport {
         package var deleted = 0
         /// What the target has rejected. Everything else was copied.
         package var problems: [String] = []
+        /// Where the registries differ afterwards.
+        package var differences: [String] = []
     }
 
     private struct Key: Hashable {
@@ -21,8 +23,7 @@ package final class RegistryImport {
 
     private let source: RegistryClient
     private let target: RegistryClient
-    /// `:.NAME:` for the context that receives the source's default context, or empty.
-    private let prefix: String
+    private let names: ImportedNames
     private var report = Report()
     private var liveVersions: [String: [Int]] = [:]
     /// Whether the target has each version that was examined.
@@ -36,7 +37,8 @@ package final class RegistryImport {
     private var unlocked: [String: String?] = [:]
 
     package init(from source: RegistryClient, to target: RegistryClient, context: String?) {
-        (self.source, self.target, prefix) = (source, target, context.map { ":.\($0.trimmingPrefix(".")):" } ?? "")
+        (self.source, self.target) = (source, target)
+        names = ImportedNames(prefix: context.map { ":.\($0.trimmingPrefix(".")):" } ?? "")
     }
 
     /// - Parameter progress: receives the number of subjects that are done, and their total.
@@ -44,6 +46,7 @@ package final class RegistryImport {
         do {
             try await copyAll(progress: progress)
             try await restoreModes()
+            report.differences = try await RegistryComparison(source: source, target: target, names: names).differences()
         } catch let failure {
             do { try await restoreModes() } catch {
                 throw FormatError("\(failure). \(unlocked.count) subjects may still be in IMPORT mode: run the import again")
@@ -74,16 +77,18 @@ package final class RegistryImport {
         }
         // A subject of which no version could be copied may be somebody else's.
         let own = Set(copied.map(\.subject))
-        for scope in Set(own.map(RecordSchema.context) + (report.problems.isEmpty ? [""] : [])).sorted() {
+        let contexts = Set(own.map(RecordSchema.context))
+        for scope in names.scopes(of: own) where report.problems.isEmpty || contexts.contains(scope) {
             try await copyConfig(of: scope, isSubject: false)
         }
         for subject in subjects where own.contains(subject) {
             try await copyConfig(of: subject, isSubject: true)
             try await copyMode(of: subject)
         }
+        for alias in try await source.aliases() where !own.contains(alias) { try await copyAlias(alias) }
     }
 
-    private func renamed(_ subject: String) -> String { RecordSchema.context(of: subject).isEmpty ? prefix + subject : subject }
+    private func renamed(_ subject: String) -> String { names.renamed(subject) }
 
     /// It is read after the list of all versions, so a version that is registered in between is not taken for a deleted one.
     private func live(_ subject: String) async throws -> [Int] {
@@ -131,7 +136,7 @@ package final class RegistryImport {
                 return false
             }
             // The spelling of the subject is part of the GUID, so it changes only if it must.
-            let moves = !prefix.isEmpty && written["subject"]?.string?.hasPrefix(":.:") == true
+            let moves = !names.prefix.isEmpty && written["subject"]?.string?.hasPrefix(":.:") == true
             let subject = moves ? .string(renamed(reference.subject)) : written["subject"]
             references.append(JSONValue(members: ["name": written["name"], "subject": subject, "version": .literal(String(number))]))
         }
@@ -181,14 +186,11 @@ package final class RegistryImport {
         if !subject.hasPrefix(":."), existing?["subject"]?.string?.hasPrefix(":.") == true { existing = nil }
         if existing.map({ body($0, $0["references"]?.items ?? []) }) != wanted {
             try await unlock(subject)
-            guard try await attempt("POST", path, wanted, about: Key(subject: version.subject, number: version.number)) else {
+            let guid = version.json["guid"].map { [JSONValue.Member(name: "guid", value: $0)] } ?? []
+            let request = JSONValue.object((wanted.members ?? []) + guid)
+            guard try await attempt("POST", path, request, about: Key(subject: version.subject, number: version.number)) else {
                 return false
             }
-        }
-        if existing?["deleted"]?.boolean == true, try await source.versions(of: version.subject).contains(version.number) {
-            report.problems.append(
-                "\(subject), version \(version.number): it is live in the source, but soft-deleted here. Delete it in the source too, "
-                    + "or delete it here with --permanent and import again")
         }
         if existing == nil { report.imported += 1 } else { report.unchanged += 1 }
         return true
@@ -207,15 +209,19 @@ package final class RegistryImport {
         _ = try await attempt("PUT", path, .object(body), about: nil)
     }
 
-    private func ownMode(of subject: String, in registry: RegistryClient) async throws -> String? {
-        try await registry.find(RegistryClient.path("mode", subject))?["mode"]?.string
+    /// An alias would hide the versions of a subject that the target has under its name.
+    private func copyAlias(_ alias: String) async throws {
+        let isAlias = try await target.find(RegistryClient.path("config", renamed(alias)))?["alias"]?.string?.isEmpty == false
+        if !isAlias, try await !target.versions(of: renamed(alias)).isEmpty {
+            report.problems.append("\(renamed(alias)): it is an alias in the source, but has versions here")
+            return
+        }
+        try await copyConfig(of: alias, isSubject: true)
+        try await copyMode(of: alias)
     }
 
-    /// The mode of the whole source is not copied, because a migration makes that read-only. Some registries report it for each subject.
     private func copyMode(of subject: String) async throws {
-        var wanted = try await ownMode(of: subject, in: source)
-        if wanted != nil, try await [ownMode(of: "", in: source), Self.importMode].contains(wanted) { wanted = nil }
-        let current = try await ownMode(of: renamed(subject), in: target)
+        let (wanted, current) = try await (source.modeToCopy(of: subject), target.ownMode(of: renamed(subject)))
         guard current == Self.importMode || wanted != nil && wanted != current else { return }
         try await unlock(renamed(subject))
         if let wanted { unlocked[renamed(subject)] = wanted }
@@ -227,7 +233,7 @@ package final class RegistryImport {
 
     private func unlock(_ subject: String) async throws {
         guard !unlocked.keys.contains(subject) else { return }
-        let current = try await ownMode(of: subject, in: target)
+        let current = try await target.ownMode(of: subject)
         try await setMode(Self.importMode, of: subject)
         unlocked.updateValue(current == Self.importMode ? nil : current, forKey: subject)
     }
@@ -236,7 +242,7 @@ package final class RegistryImport {
         for (subject, mode) in unlocked.sorted(by: { $0.key < $1.key }) {
             if let mode {
                 try await setMode(mode, of: subject)
-            } else if try await ownMode(of: subject, in: target) != nil {
+            } else if try await target.ownMode(of: subject) != nil {
                 try await target.send("DELETE", RegistryClient.path("mode", subject))
             }
             unlocked.removeValue(forKey: subject)

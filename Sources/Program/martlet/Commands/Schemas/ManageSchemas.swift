@@ -90,8 +90,11 @@ struct ImportSchemas: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Copy all schemas from another registry, with the same ids and version numbers.",
         discussion: """
-            The import includes references, contexts, soft-deleted versions and settings. It does not copy the mode of the whole \
-            registry, or settings of subjects without versions. It only reads the other registry.
+            The import includes references, contexts, soft-deleted versions, aliases and settings. It does not copy the mode of the \
+            whole registry, or settings of other subjects without versions. It only reads the other registry.
+
+            It ends with a comparison of ids, GUIDs, live versions, aliases and settings. It prints each difference with a remedy, and \
+            then exits with status 1.
 
             Run it again to copy what is new. It never replaces a version or deletes one permanently. If an id already belongs to \
             another schema, it copies the rest and exits with status 1; --context then avoids the conflict.
@@ -148,8 +151,8 @@ struct ImportSchemas: AsyncParsableCommand {
                 "subjects: \(report.subjects); versions: \(report.imported) imported, \(report.unchanged) unchanged, \(report.deleted) soft-deleted"
             )
         }
-        guard report.problems.isEmpty else {
-            throw FormatError((["the import is incomplete:"] + report.problems).joined(separator: "\n  "))
-        }
+        let sections = [("the import is incomplete:", report.problems), ("the registries differ:", report.differences)]
+        let failures = sections.filter { !$0.1.isEmpty }.map { ([$0.0] + $0.1).joined(separator: "\n  ") }
+        guard failures.isEmpty else { throw FormatError(failures.joined(separator: "\n")) }
     }
 }
