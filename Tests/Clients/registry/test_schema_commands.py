@@ -1,12 +1,14 @@
 """`martlet schemas`, `produce` with a subject, and the console's schema pages."""
 
 import datetime
+import hashlib
 import http.server
 import json
 import pathlib
 import re
 import shlex
 import threading
+import uuid
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -22,6 +24,7 @@ from playwright.sync_api import expect
 from harness.browser import address, chromium, log_in, photograph
 from harness.console import TOKEN
 from harness.node import Node
+from harness.restore import values, write
 from harness.schemas import REGISTRY, call, record, register, url
 from harness.waiting import DEADLINE
 
@@ -127,7 +130,7 @@ def test_an_import_ends_with_a_comparison_whose_remedies_work(new_node: Callable
 
     def plant(node: Node, subject: str, **members: object) -> None:
         call(node, "PUT", f"/mode/{subject}", {"mode": "IMPORT"})
-        call(node, "POST", f"/subjects/{subject}/versions", {"schema": record(subject), **members})
+        call(node, "POST", f"/subjects/{subject}/versions", {"schema": record("h"), **members})
         call(node, "DELETE", f"/mode/{subject}")
 
     for subject, field in (("orders", "a"), ("orders", "b"), ("all gone", "c")):
@@ -143,8 +146,8 @@ def test_an_import_ends_with_a_comparison_whose_remedies_work(new_node: Callable
                  "/subjects/all gone?permanent=true"):
         call(source, "DELETE", path)
     call(source, "PUT", "/config/orders", {"normalize": None, "compatibility": "FULL"})
-    plant(source, "headers", id=7, guid=guid)
-    plant(target, "headers", id=7)
+    plant(source, "headers-value", id=7, guid=guid)
+    plant(target, "headers-value", id=7)
     output = run(status=1)
     for difference in ("orders, version 2: it is live here", "all gone, version 1: it is live here", "dropped: alias is not set in the source",
                        "orders: normalize is not set in the source", "orders: its mode is not set in the source", f"its GUID {guid} is unknown"):
@@ -159,7 +162,11 @@ def test_an_import_ends_with_a_comparison_whose_remedies_work(new_node: Callable
             target.martlet(*words, "--permanent")
     run()
     assert call(target, "GET", "/subjects/orders/versions/latest")["version"] == 1
-    assert SchemaRegistryClient({"url": url(target)}).get_schema_by_guid(guid).schema_str == record("headers")
+    assert SchemaRegistryClient({"url": url(target)}).get_schema_by_guid(guid).schema_str == record("h")
+    target.martlet("topics", "create", "headers", "--config", "confluent.value.schema.validation=true")
+    records = [b"\1" + each + b"\2" for each in (hashlib.md5(record("h").encode()).digest(), uuid.UUID(guid).bytes)]
+    write(target, "headers", records)
+    assert values(target, "headers") == records
 
 
 def produced(node: Node, topic: str, lines: str, *words: str) -> bytes:

@@ -84,6 +84,8 @@ import Testing
 
     @Test func whatConfluentsClientsSendIsAccepted() throws {
         #expect(try get("/subjects?deleted_only=False") == "[]")
+        let field = #"{"name":"e","type":{"type":"enum","name":"E","symbols":["A"]},"default":"null"}"#
+        #expect(try registry.register("s", #"{"type":"record","name":"R","fields":[\#(field)]}"#).id == 1)
         #expect(try get("/associations/resources/-/t?resourceType=topic&associationType=value") == "[]")
         #expect(try registry.call("GET /v1/metadata/version").json["version"]?.string == "8.3.1")
     }

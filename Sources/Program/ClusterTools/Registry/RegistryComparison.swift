@@ -94,7 +94,8 @@ struct RegistryComparison {
         let (wanted, actual) = try await (source.ownMode(of: subject), target.ownMode(of: name))
         if wanted == actual { return [] }
         let copied = try await source.modeToCopy(of: subject)
-        if copied == actual { return [] }
+        // A source that overrides all modes does not reveal those of its subjects.
+        if copied == actual || copied == nil && wanted == "READONLY_OVERRIDE" { return [] }
         let remedy = copied == nil ? "Send `DELETE \(RegistryClient.path("mode", name))` to this registry" : Self.again
         return ["\(name): its mode is \(copied ?? "not set") in the source, but \(actual ?? "not set") here. \(remedy)"]
     }

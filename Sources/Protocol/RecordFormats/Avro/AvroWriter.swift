@@ -4,6 +4,8 @@ struct AvroWriter {
     private let budget: StepBudget
     /// A default in a schema has no logical types, and its bytes are the code points of a string.
     private var isInDefault = false
+    /// The Java library accepts any string as the default of an enum, although it cannot write it.
+    private var acceptsAnySymbol = false
     private var output: [UInt8] = []
 
     static func payload(_ value: JSONValue, as schema: AvroSchema, _ budget: StepBudget) throws -> [UInt8] {
@@ -18,7 +20,7 @@ struct AvroWriter {
         for index in schema.types.indices {
             guard case .record(let fields) = schema.types[index], let name = schema.details[index].name else { continue }
             for field in fields {
-                var writer = AvroWriter(schema: schema, budget: budget, isInDefault: true)
+                var writer = AvroWriter(schema: schema, budget: budget, isInDefault: true, acceptsAnySymbol: true)
                 do {
                     if let value = field.defaultValue { try writer.write(value, as: field.type, depth: 0) }
                 } catch let error as FormatError where !error.isOverLimit {
@@ -118,6 +120,7 @@ struct AvroWriter {
         case .double: output.appendLittleEndian(try expect(ValueParser.real(value, as: Double.self)).bitPattern, count: 8)
         case .string: appendSized(Array(try expect(value.string).utf8))
         case .bytes(let logical): appendSized(try bytes(value, as: logical, of: type))
+        case .enumeration where acceptsAnySymbol: _ = try expect(value.string)
         case .enumeration(let symbols):
             try budget.charge(symbols.count / 8)
             guard let index = symbols.firstIndex(of: try expect(value.string)) else {
