@@ -34,7 +34,8 @@ struct ProtoCustomOptions {
                 continue
             }
             let rest = Array(option.path.dropFirst())
-            groups[name, default: (field, [])].values += rest.isEmpty ? option.value.items : [.message([ProtoOption(path: rest, option.value)])]
+            groups[name, default: (field, [])].values +=
+                rest.isEmpty ? option.value.items : [.message([ProtoOption(path: rest, option.value)])]
         }
         for (name, group) in groups.sorted(by: { $0.key < $1.key }) {
             result += try merged(group.values, as: group.field, in: scope, depth: depth).map { ProtoOption(name, $0) }
@@ -73,7 +74,8 @@ struct ProtoCustomOptions {
         return file
     }
 
-    private static func rewritten(_ original: ProtoFile.Declarations, in scope: String, _ rewrite: Rewrite) throws -> ProtoFile.Declarations {
+    private static func rewritten(_ original: ProtoFile.Declarations, in scope: String, _ rewrite: Rewrite) throws -> ProtoFile.Declarations
+    {
         var declarations = original
         declarations.messages = try original.messages.map { try rewritten($0, in: scope, rewrite) }
         for (index, extend) in original.extends.enumerated() {

@@ -31,7 +31,9 @@ struct SubjectSettings {
             throw RegistryError(.noConfig, "Subject '\(subject)' does not have subject-level compatibility configured")
         }
         // Clients expect a level in every configuration.
-        let level = image.setting("compatibilityLevel", of: subject).map { JSONValue.object([.init(name: "compatibilityLevel", value: $0)]) }
+        let level = image.setting("compatibilityLevel", of: subject).map {
+            JSONValue.object([.init(name: "compatibilityLevel", value: $0)])
+        }
         return (level ?? Self.standard).overlaid(with: own).compactText
     }
 

@@ -143,7 +143,9 @@ struct SubmittedSchema {
 
     /// Without metadata and rules of its own, the schema matches whatever a version has.
     private func newestMatch(among versions: [SubjectVersion]) throws -> SubjectVersion? {
-        if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
+        if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) {
+            return same
+        }
         let (budget, contract) = (CheckBudget(operation), try content.contract())
         let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content

@@ -35,7 +35,8 @@ package struct RegistryError: Error, CustomStringConvertible {
         case incompatible = 409
         case wrongMediaType = 415
         case invalidSchema = 42201
-        case invalidVersion, invalidLevel, invalidMode, notPermitted, referenced, idMismatch, invalidSubject, tooLarge, invalidRuleSet, contextNotEmpty
+        case invalidVersion, invalidLevel, invalidMode, notPermitted, referenced, idMismatch, invalidSubject, tooLarge, invalidRuleSet,
+            contextNotEmpty
         case busy = 429
         case store = 50001
         case timeout, forwarding, noLeader

@@ -5,7 +5,7 @@ import RecordFormats
 /// A request of the REST API, with its route. The body is not parsed yet, so an event loop may create it.
 package struct RegistryRequest: Sendable {
     private static let targetBytesMax = 8 << 10
-    /// Confluent's parameters that Martlet does not implement. A name that Confluent does not know is ignored, because its clients send some.
+    /// Confluent's parameters that Martlet does not implement. Other unknown names are ignored, as there: its own clients send some.
     private static let unsupported = ["findTags"]
 
     package let method: String
