@@ -40,6 +40,8 @@ package final class ParsedSchema: Sendable {
     package let canonicalText: String
     private let model: Model
     private let limits: SchemaLimits
+    /// Whether it came as a Protobuf descriptor.
+    private let isDescriptor: Bool
 
     /// - Parameters:
     ///   - text: for Protobuf, a .proto file or its descriptor in base64.
@@ -56,6 +58,12 @@ package final class ParsedSchema: Sendable {
         let (model, canonical) = try FormatError.reporting { try Self.parse(type, text, imports, strict: strict, budget) }
         guard importBytes + canonical.utf8.count <= limits.textBytesMax else { throw tooLarge }
         (self.type, self.model, self.limits, canonicalText, textBytes) = (type, model, limits, canonical, importBytes + text.utf8.count)
+        isDescriptor = type == .protobuf && ProtoSchema.descriptorBytes(in: text) != nil
+    }
+
+    private init(_ file: ProtoFile, _ schema: ProtoSchema, text: String, like other: ParsedSchema) {
+        (type, model, limits, canonicalText) = (.protobuf, .protobuf(file, schema), other.limits, text)
+        (textBytes, isDescriptor) = (other.textBytes, false)
     }
 
     private static func parse(_ type: SchemaType, _ text: String, _ imports: [SchemaImport], strict: Bool, _ budget: StepBudget) throws
@@ -97,6 +105,32 @@ package final class ParsedSchema: Sendable {
         }
     }
 
+    /// The same text for all spellings of a schema. Nothing stores it, so unlike the normalized text it may change between releases.
+    /// - Parameter shared: is charged for the work, but does not limit it.
+    package func comparableText(charging shared: BatchBudget? = nil) throws(FormatError) -> String {
+        let budget = StepBudget(limits.stepsMax, for: "normalizing the schema")
+        defer { shared?.spend(limits.stepsMax - budget.remaining) }
+        return try FormatError.reporting {
+            switch model {
+            case .avro(let schema): return try AvroPrinter.text(of: schema.root, in: schema, as: .comparable, budget)
+            case .protobuf(let file, let schema):
+                let unified = try ProtoCustomOptions(schema, budget).unified(in: file)
+                return try ProtoPrinter.text(of: ProtoNormalizer(schema: schema, budget: budget).normalized(unified), budget)
+            case .json(let document, _): return document.sortedByKey.compactText
+            }
+        }
+    }
+
+    /// What Confluent's registry keeps of a Protobuf descriptor; nil for any other schema.
+    package func withoutCustomOptions() throws(FormatError) -> ParsedSchema? {
+        guard isDescriptor, case .protobuf(let file, let schema) = model else { return nil }
+        let budget = StepBudget(limits.stepsMax, for: "formatting the schema")
+        return try FormatError.reporting {
+            let reduced = try ProtoCustomOptions.removed(from: file)
+            return ParsedSchema(reduced, schema, text: try ProtoPrinter.text(of: reduced, budget), like: self)
+        }
+    }
+
     /// The text for the REST API's `format` parameter. A format that the schema's type does not have gives the canonical text.
     package func text(format: String) throws(FormatError) -> String {
         let budget = StepBudget(limits.stepsMax, for: "formatting the schema")
@@ -112,11 +146,14 @@ package final class ParsedSchema: Sendable {
     }
 
     /// Why this schema may not follow an older one: the first few reasons, or none if it may.
-    /// - Parameter lenient: the `LENIENT` compatibility policy, which concerns only JSON Schema.
-    package func incompatibilities(with old: ParsedSchema, _ direction: CompatibilityDirection, lenient: Bool = false) throws(FormatError)
-        -> [Incompatibility]
-    {
+    /// - Parameters:
+    ///   - lenient: the `LENIENT` compatibility policy, which concerns only JSON Schema.
+    ///   - shared: is charged for the work, but does not limit it.
+    package func incompatibilities(
+        with old: ParsedSchema, _ direction: CompatibilityDirection, lenient: Bool = false, charging shared: BatchBudget? = nil
+    ) throws(FormatError) -> [Incompatibility] {
         let budget = StepBudget(limits.stepsMax, for: "comparing the schemas")
+        defer { shared?.spend(limits.stepsMax - budget.remaining) }
         let found: [Incompatibility] = try FormatError.reporting {
             switch direction == .backward ? (model, old.model) : (old.model, model) {
             case (.avro(let reader), .avro(let writer)):

@@ -167,9 +167,13 @@ import Testing
         #expect(try registry.call("GET /schemas").json.items?.count == 1)
     }
 
-    @Test func onlyNormalizationChecksAvroDefaults() throws {
+    @Test func anInvalidAvroDefaultRejectsOnlyNewSchemasAndCanBeAllowed() throws {
         let schema = #"{"type":"record","name":"R","fields":[{"name":"a","type":"string","default":null}]}"#
+        #expect(try registry.register("s", schema).text.contains("set validateNewSchemas to false"))
+        try registry.call("PUT /config/s", #"{"validateNewSchemas":false}"#)
         #expect(try registry.post("/subjects/s/versions?normalize=true", schema).text.contains("the default of R.a is not valid"))
+        #expect(try registry.register("s", schema).id == 1)
+        try registry.call("DELETE /config/s")
         #expect(try registry.register("s", schema).id == 1)
     }
 
@@ -205,5 +209,17 @@ import Testing
         try check(registry.register("s", #""int""#), "Schema being registered is incompatible with an earlier schema")
         try check(registry.register("s", second, #""version":5,"#), "Version is not one more than previous version")
         try check(registry.register("s", "{"), "Invalid schema")
+    }
+
+    /// The test's clock stands still.
+    @Test func theLimitOfACheckCountsWork() throws {
+        var limits = RegistryLimits()
+        limits.checkMax = .milliseconds(1)
+        let small = TestRegistry(limits: limits)
+        for number in 1...30 { try small.register("s", TestRegistry.avro("f\(number)")) }
+        try small.call("PUT /config", #"{"compatibility":"FULL_TRANSITIVE"}"#)
+        #expect(try small.register("s", first).text.contains("check-max-ms: delete old versions"))
+        for number in 1...25 { try small.call("DELETE /subjects/s/versions/\(number)") }
+        #expect(try small.register("s", first).version == 31)
     }
 }

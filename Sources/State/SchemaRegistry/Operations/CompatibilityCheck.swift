@@ -43,10 +43,18 @@ struct CompatibilityCheck {
     }
 
     private func verdict(_ versions: [SubjectVersion]) throws -> String {
-        let schema = try SubmittedSchema(operation, subject)
-        if let defect = schema.defect, try schema.match(among: versions) == nil { throw defect }
-        let found = try problems(of: schema, with: versions)
-        let messages = operation.request.flag("verbose") ? #","messages":\#(found.map(\.quoted).jsonArray)"# : ""
+        let isVerbose = operation.request.flag("verbose")
+        let found: [String]
+        do {
+            let schema = try SubmittedSchema(operation, subject)
+            if let defect = schema.defect, try schema.match(among: versions) == nil { throw defect }
+            found = try problems(of: schema, with: versions)
+        } catch let error as FormatError where isVerbose && !error.isOverLimit {
+            found = ["Invalid schema: \(error)"]
+        } catch let error as RegistryError where isVerbose && error.code == .invalidSchema {
+            found = [error.description]
+        }
+        let messages = isVerbose ? #","messages":\#(found.map(\.quoted).jsonArray)"# : ""
         return #"{"is_compatible":\#(found.isEmpty)\#(messages)}"#
     }
 
@@ -57,11 +65,13 @@ struct CompatibilityCheck {
             versions = try versions.filter { try $0.schema.content.property(group) == own }
         }
         let isLenient = image.setting("compatibilityPolicy", of: subject)?.string == "LENIENT"
-        let deadline = CheckDeadline(operation)
+        let budget = CheckBudget(operation)
         for version in versions.suffix(level.isTransitive ? versions.count : 1).reversed() {
-            try deadline.check()
-            let old = try operation.parser.parsed(version.schema, in: image)
-            let found = try level.directions.flatMap { try schema.parsed.incompatibilities(with: old, $0, lenient: isLenient) }
+            try budget.check()
+            let old = try budget.parsed(version.schema)
+            let found = try level.directions.flatMap {
+                try schema.parsed.incompatibilities(with: old, $0, lenient: isLenient, charging: budget.steps)
+            }
             if !found.isEmpty { return found.map { "version \(version.number): \($0)" } }
         }
         return []

@@ -4,9 +4,6 @@ import RecordFormats
 
 /// The schema in a request's body, parsed, and in the form in which it would be stored.
 struct SubmittedSchema {
-    /// A look-up parses at most this many versions that may be the same schema in another spelling.
-    private static let respellingsMax = 100
-
     private(set) var content: SchemaContent
     private(set) var guid: SchemaGUID
     let parsed: ParsedSchema
@@ -27,8 +24,9 @@ struct SubmittedSchema {
         (self.operation, self.subject) = (operation, subject)
         (id, version) = (try Self.number("id", in: body), try Self.number("version", in: body))
         hasOwnContract = body.given("metadata") != nil || body.given("ruleSet") != nil
-        claimedVersion = Int(body["metadata"]?["properties"]?[SchemaContent.versionProperty]?.string ?? "")
+        claimedVersion = body["metadata"]?["properties"]?[SchemaContent.versionProperty].flatMap { $0.integer ?? Int($0.string ?? "") }
         normalizes = !isImport && (operation.request.flag("normalize") || image.setting("normalize", of: subject)?.boolean == true)
+        let validates = !isImport && image.setting("validateNewSchemas", of: subject)?.boolean != false
         let latest = isImport ? nil : image.versions(of: subject).last?.schema.content
 
         var content: SchemaContent
@@ -52,30 +50,45 @@ struct SubmittedSchema {
         let imports = try ParsedSchemas.imports(of: content.references, in: image, access: operation.access)
         let parsed: ParsedSchema
         do {
-            parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: !isImport)
+            parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: validates)
         } catch {
             if error.isOverLimit { throw error }
             parsed = try ParsedSchema(type: content.type, text: text, imports: imports, strict: false)
             defect = error
         }
-        if normalizes, defect == nil {
-            do { try parsed.checkDefaults() } catch { defect = error }
-        }
+        if let lostTags = try Self.tagDefect(in: body, after: latest) { defect = lostTags }
+        if validates || normalizes, defect == nil { defect = Self.defaultsDefect(of: parsed, normalizes: normalizes) }
         if !isImport { content.quotedText = (normalizes ? try parsed.normalizedText() : parsed.canonicalText).quoted }
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
-        func contract(_ name: String, _ setting: String, inherited: String?) throws -> String? {
-            let own = try body.given(name) ?? inherited.map { try JSONValue(text: $0) }
-            guard own == nil || own?.members != nil else { throw RegistryError(.invalidSchema, "Invalid schema: \(name) is not an object") }
-            let around = ["default", "override"].map { isImport ? nil : image.setting($0 + setting, of: subject) }
-            let merged = [around[0], own, around[1]].compactMap { $0 }.reduce(JSONValue.object([])) { $0.overlaid(with: $1, depth: 1) }
-            return merged.members?.isEmpty == true ? nil : merged.compactText
-        }
-        content.metadata = try contract("metadata", "Metadata", inherited: latest?.metadata)
-        content.ruleSet = try contract("ruleSet", "RuleSet", inherited: latest?.ruleSet)
+        let contract = try ContractMerge(body, settings: { isImport ? nil : image.setting($0, of: subject) }, latest: latest)
+        (content.metadata, content.ruleSet) = (contract.metadata, contract.ruleSet)
+        defect = defect ?? contract.defect
         // Quoting can double a text.
         try Self.checkSize(content.byteCount / 2, operation.limits)
         (self.content, self.parsed, guid) = (content, parsed, try SchemaGUID(of: content))
+    }
+
+    private static func defaultsDefect(of parsed: ParsedSchema, normalizes: Bool) -> (any Error)? {
+        do {
+            try parsed.checkDefaults()
+            return nil
+        } catch {
+            if normalizes || error.isOverLimit { return error }
+            return FormatError("\(error). Correct it, or set validateNewSchemas to false in the subject's configuration")
+        }
+    }
+
+    /// Rules find the fields to encrypt by their tags, so a request that edits tags must not succeed without that.
+    /// - Returns: an error if a new version would lose tags that it should inherit.
+    private static func tagDefect(in body: JSONValue, after latest: SchemaContent?) throws -> (any Error)? {
+        func refusal(_ name: String) -> RegistryError {
+            RegistryError(.notPermitted, "\(name) is not supported: write the tags in the schema, or in metadata.tags")
+        }
+        for name in ["schemaTagsToAdd", "schemaTagsToRemove"] where body.given(name) ?? .array([]) != .array([]) { throw refusal(name) }
+        guard body["propagateSchemaTags"]?.boolean == true, let text = latest?.quotedText else { return nil }
+        let hasTags = ["confluent:tags", "confluent.field_meta", "confluent.message_meta"].contains { text.contains($0) }
+        return hasTags ? refusal("propagateSchemaTags") : nil
     }
 
     private static func checkSize(_ bytes: Int, _ limits: RegistryLimits) throws {
@@ -130,44 +143,18 @@ struct SubmittedSchema {
 
     /// Without metadata and rules of its own, the schema matches whatever a version has.
     private func newestMatch(among versions: [SubjectVersion]) throws -> SubjectVersion? {
-        if let same = versions.last(where: { $0.schema.guid == guid && $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        let (deadline, metadata) = (CheckDeadline(operation), try content.numberedMetadata(0))
+        if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) {
+            return same
+        }
+        let (budget, contract) = (CheckBudget(operation), try content.contract())
         let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content
             guard other.type == content.type else { return false }
             guard hasOwnContract else { return true }
-            try deadline.check()
-            return try other.ruleSet == content.ruleSet && other.numberedMetadata(0) == metadata
+            try budget.check()
+            return try budget.contract(of: other) == contract
         }
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
-        return try candidates.suffix(Self.respellingsMax).last { version in
-            try deadline.check()
-            return try isRespelling(of: version.schema)
-        }
-    }
-
-    private func isRespelling(of stored: StoredSchema) throws -> Bool {
-        let theirs = stored.content.references
-        // An Avro serializer sends its class's schema, which has the referenced types inline.
-        if content.type == .avro, content.references.isEmpty, !theirs.isEmpty {
-            return try operation.parser.parsed(stored, in: operation.image).text(format: "resolved").hasSameBytes(as: parsed.canonicalText)
-        }
-        guard stored.isVerbatim || normalizes && !operation.request.isWrite, Set(theirs) == Set(content.references) else { return false }
-        let other = try operation.parser.parsed(stored, in: operation.image)
-        return (normalizes ? try other.normalizedText() : other.canonicalText).quoted.hasSameBytes(as: content.quotedText)
-    }
-}
-
-/// Bounds the time of comparing one schema with many versions. Each comparison has its own limit.
-struct CheckDeadline {
-    private let clock: any Clock
-    private let end: Instant
-
-    init(_ operation: RegistryOperation) { (clock, end) = (operation.clock, operation.clock.now + operation.limits.checkMax) }
-
-    func check() throws {
-        guard clock.now > end else { return }
-        throw RegistryError(
-            .tooLarge, "Comparing the schema with the subject's versions exceeds limits.schema-registry.check-max-ms: delete old versions")
+        return try RespellingSearch(for: content, parsed: parsed, normalizes: normalizes, budget).find(among: candidates)
     }
 }
