@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 
 import pytest
-from confluent_kafka import KafkaError, Producer, TopicPartition
+from confluent_kafka import AcknowledgeType, KafkaError, Producer, TopicPartition
 
 from adapters import Confluent, Java
 from harness import released
@@ -14,9 +14,11 @@ from harness import store as s3
 from harness.archive import archiving_cluster, archiving_node
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
+from harness.jobs import DEAD_LETTERS, QUEUE, Jobs
 from harness.logins import SCRAM_256, Login, ask_kafka_python
 from harness.node import Node
 from harness.restore import CONFIG, SECURED, TIERED, commit, committed, flush, inspect, objects, restore, values, write
+from harness.schemas import REGISTRY
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=300)
@@ -28,6 +30,12 @@ def archived_end(node: Node, topic: str) -> int:
     """By the manifest. The topic has one partition."""
     lines = [json.loads(line) for line in inspect(node, "list", "--output", "json").splitlines() if line.startswith("{")]
     return sum(line["records"] for line in lines if line["topic"] == topic)
+
+
+def queue_lag(node: Node) -> int | None:
+    """The number of unfinished jobs."""
+    first_line = node.martlet("groups", "describe", QUEUE, "--output", "json").splitlines()[0]
+    return json.loads(first_line)["partitions"][0].get("lag")
 
 
 def process(node: Node, end: int) -> None:
@@ -50,8 +58,9 @@ def process(node: Node, end: int) -> None:
     consumer.close()
 
 
-def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Callable[..., Cluster], real_store: s3.RealStore) -> None:
-    config = {**CONFIG, "limits.archive.object-bytes-max": "30000", "log.cleaner.backoff.ms": "100"}
+def test_an_exactly_once_application_and_a_queue_continue_after_a_restore(new_cluster: Callable[..., Cluster], real_store: s3.RealStore) -> None:
+    """The restore drill: transactions, compaction, committed offsets, schemas, and a queue with dead letters."""
+    config = {**CONFIG, **REGISTRY, "limits.archive.object-bytes-max": "30000", "log.cleaner.backoff.ms": "100"}
     compacted = {**TIERED, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"}
     lost = archiving_cluster(new_cluster, real_store.endpoint, config)
     node, inputs = lost.nodes[0], [b"%d" % number for number in range(200)]
@@ -59,7 +68,15 @@ def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Call
         Confluent(lost.address).create_topic(topic, 1, compacted if topic == "state" else TIERED)
     write(node, "in", inputs)
     process(node, 50)
+    jobs = Jobs(node)
+    jobs.create()
+    ids = [jobs.submit(range(10), "first")]
+    assert jobs.work(9, {0: AcknowledgeType.RELEASE, 1: AcknowledgeType.REJECT}) == set(range(10))
+    until("only the released job is unfinished", lambda: queue_lag(node) == 1, pause=0.2)
     flush(node)
+    # These jobs fill objects after the recovery point, but their schema does not.
+    ids.append(jobs.submit(range(10, 20), "second", key=bytes(10000)))
+    until("jobs with the new schema are uploaded", lambda: archived_end(node, QUEUE) > 10, pause=0.2)
     # `audit` and `state` fill objects after the recovery point, but `out` does not.
     process(node, 200)
     until("full objects are uploaded", lambda: min(archived_end(node, "audit"), archived_end(node, "state")) > 150, pause=0.2)
@@ -76,6 +93,14 @@ def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Call
     assert committed(node, "app", "in") == 50
     assert values(cluster, "out") == [value.strip() for value in values(cluster, "audit")] == inputs[:50]
     assert values(cluster, "state")[-1].strip() == inputs[49]
+    jobs = Jobs(node)
+    restored = jobs.numbers()
+    assert len(restored) > 10 and restored == list(range(len(restored)))
+    assert jobs.numbers(DEAD_LETTERS) == [1]
+    ids.append(jobs.submit(range(20, 22), "third"))
+    assert len(set(ids)) == 3
+    assert jobs.work(21, {20: AcknowledgeType.REJECT}) == {0, *restored[10:], 20, 21}
+    until("all jobs are finished", lambda: queue_lag(node) == 0, pause=0.2)
 
     process(node, 200)
     assert values(cluster, "out") == [value.strip() for value in values(cluster, "audit")] == inputs
@@ -90,6 +115,10 @@ def test_an_exactly_once_application_continues_after_a_restore(new_cluster: Call
     third = archiving_cluster(new_cluster, real_store.endpoint, config).nodes[0]
     assert "dropped" not in restore(third)
     assert committed(third, "app", "in") == 200 and [value.strip() for value in values(third, "audit")] == inputs
+    jobs = Jobs(third)
+    assert jobs.submit(range(22, 23), "fourth") not in ids
+    assert jobs.work(22) == {22}
+    assert jobs.numbers() == [*restored, 20, 21, 22] and jobs.numbers(DEAD_LETTERS) == [1, 20]
 
 
 def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(new_node: NewNode, real_store: s3.RealStore) -> None:
