@@ -17,6 +17,9 @@ package struct Simulation: Sendable {
     /// Receives every line of the trace.
     package var printer: (@Sendable (String) -> Void)?
 
+    /// From this seed on, one in four combines features. The runs of the earlier ones stay the same.
+    static let firstCombinedSeed: UInt64 = 100_000
+
     package init(seed: UInt64) { self.seed = seed }
 
     /// The result of a successful run.
@@ -56,6 +59,7 @@ package struct Simulation: Sendable {
             if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
             if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
             if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
+            if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }
@@ -67,6 +71,13 @@ package struct Simulation: Sendable {
         return Report(
             traceHash: trace.hash, events: world.eventCount, acknowledged: world.acknowledgedCount, answers: world.responseCount,
             coverage: world.coverage)
+    }
+
+    /// Runs schemas and share groups on a cluster that archives its records and loses history. Other seeds rarely or never combine them.
+    static func combineFeatures(_ profile: inout Profile) {
+        ShareGroupWorkload.adjust(&profile)
+        HistoryFaults.adjust(&profile)
+        (profile.registrars, profile.traffic.isArchived) = (3, true)
     }
 }
 
