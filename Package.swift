@@ -227,7 +227,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
                 "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", "SimulatedDisk",
-                bytes,
+                "ArchiveRestore", bytes,
             ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",

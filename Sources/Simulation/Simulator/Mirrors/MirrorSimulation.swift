@@ -22,7 +22,7 @@ package struct MirrorSimulation: Sendable {
         let pair = ClusterPair(MirrorProfile(seed: seed, nodes: nodes), trace: trace)
         defer { pair.end() }
         do throws(SimulationFailure) {
-            try pair.profile.scenario.run(on: try MirrorStage(pair))
+            try pair.profile.scenario.run(on: pair)
         } catch {
             let failure = SimulationFailure(error.kind, "\(pair.profile.scenario): \(error)")
             throw Simulation.Failed(failure: failure, traceHash: trace.hash, recent: trace.recent)
@@ -35,6 +35,7 @@ package struct MirrorSimulation: Sendable {
 package enum MirrorCoverage: Hashable, Sendable, CaseIterable, CustomStringConvertible {
     case fault(FaultSite, MirrorStep)
     case reached(Situation)
+    case drill(DrillCoverage)
 
     package enum Situation: CaseIterable, Sendable {
         case writeForwarded
@@ -56,7 +57,9 @@ package enum MirrorCoverage: Hashable, Sendable, CaseIterable, CustomStringConve
         case copiedAfresh
     }
 
-    package static var allCases: [MirrorCoverage] {
+    package static var allCases: [MirrorCoverage] { ofMigrations + DrillCoverage.allCases.map { .drill($0) } }
+
+    static var ofMigrations: [MirrorCoverage] {
         MirrorStep.allCases.flatMap { step in FaultSite.allCases.map { .fault($0, step) } } + Situation.allCases.map { .reached($0) }
     }
 
@@ -64,6 +67,7 @@ package enum MirrorCoverage: Hashable, Sendable, CaseIterable, CustomStringConve
         switch self {
         case .fault(let site, let step): "\(step)/\(site)"
         case .reached(let situation): "\(situation)"
+        case .drill(let situation): "drill/\(situation)"
         }
     }
 }

@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test func everyScenarioSurvivesFaultsOnBothSidesAndOnTheLinkAtEveryStep() {
-        var missing = Set(MirrorCoverage.allCases)
+        var missing = Set(MirrorCoverage.ofMigrations)
         for seed in 0..<40 as Range<UInt64> { missing.subtract((run(seed)?.coverage ?? [:]).keys) }
         // Further cut-overs and failovers reach the situations that need luck.
         for seed in 40..<400 as Range<UInt64> where !missing.isEmpty && [1, 5].contains(seed % 10) {

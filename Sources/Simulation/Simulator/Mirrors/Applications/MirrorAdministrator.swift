@@ -130,7 +130,7 @@ struct MirrorAdministrator {
         }
     }
 
-    private func send<Message: RequestMessage>(
+    func send<Message: RequestMessage>(
         _ request: Message, to node: Int32, timeout: Duration
     ) throws(SimulationFailure) -> Message.Response? {
         let client = RoamingClient("operator", in: cluster, pair)

@@ -4,23 +4,38 @@ import KafkaProtocol
 import PeerCalls
 
 /// What the operator does in a ``MirrorSimulation``. The last digit of the seed selects it.
-enum MirrorScenario: CaseIterable {
+enum MirrorScenario: Equatable {
     case missedTombstones
     case cutOver, goingBack, goingBackAfterPromotion, reversal, failover
     case sourceDownAndSlow, sourceTruncated, sourceRecreated, sourceExpired
+    case drill([DrillDisaster])
 
-    func run(on stage: MirrorStage) throws(SimulationFailure) {
+    /// The seeds from this one on are drills, so that the runs of the earlier ones stay the same.
+    static let firstDrillSeed: UInt64 = 100_000
+
+    private static let migrations: [MirrorScenario] = [
+        .missedTombstones, .cutOver, .goingBack, .goingBackAfterPromotion, .reversal, .failover, .sourceDownAndSlow, .sourceTruncated,
+        .sourceRecreated, .sourceExpired,
+    ]
+
+    init(seed: UInt64) {
+        let digit = Int(seed % 10)
+        self = seed < Self.firstDrillSeed ? Self.migrations[digit] : .drill(DrillDisaster.sequences[digit])
+    }
+
+    func run(on pair: ClusterPair) throws(SimulationFailure) {
         switch self {
-        case .cutOver: try PlannedMove(stage).cutOver()
-        case .goingBack: try PlannedMove(stage).goBack()
-        case .goingBackAfterPromotion: try PlannedMove(stage).goBackAfterPromotion()
-        case .reversal: try PlannedMove(stage).reverse()
-        case .failover: try Disaster(stage).run()
-        case .sourceDownAndSlow: try TroubledSource(stage).goDownAndSlow()
-        case .sourceTruncated: try TroubledSource(stage).truncate()
-        case .sourceRecreated: try TroubledSource(stage).recreate()
-        case .sourceExpired: try TroubledSource(stage).expire()
-        case .missedTombstones: try TroubledSource(stage).removeTombstones()
+        case .drill(let disasters): try Drill(pair).run(disasters)
+        case .cutOver: try PlannedMove(MirrorStage(pair)).cutOver()
+        case .goingBack: try PlannedMove(MirrorStage(pair)).goBack()
+        case .goingBackAfterPromotion: try PlannedMove(MirrorStage(pair)).goBackAfterPromotion()
+        case .reversal: try PlannedMove(MirrorStage(pair)).reverse()
+        case .failover: try Disaster(MirrorStage(pair)).run()
+        case .sourceDownAndSlow: try TroubledSource(MirrorStage(pair)).goDownAndSlow()
+        case .sourceTruncated: try TroubledSource(MirrorStage(pair)).truncate()
+        case .sourceRecreated: try TroubledSource(MirrorStage(pair)).recreate()
+        case .sourceExpired: try TroubledSource(MirrorStage(pair)).expire()
+        case .missedTombstones: try TroubledSource(MirrorStage(pair)).removeTombstones()
         }
     }
 }

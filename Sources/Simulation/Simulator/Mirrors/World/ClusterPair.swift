@@ -88,6 +88,16 @@ final class ClusterPair {
         try wait(while: { condition() ? nil : "waited in vain for \(what())" })
     }
 
+    /// Puts a new, empty cluster at the source's addresses. It has the same archive.
+    func replaceSource() {
+        let lost = source
+        lost.world.end()
+        source = LinkedCluster("source", profile.source, in: self)
+        if let bucket = lost.world.archive?.bucket { source.world.archive?.share(bucket) }
+        network.cut()
+        network.restore()
+    }
+
     /// Releases the nodes and all pending work.
     func end() {
         for cluster in clusters { cluster.world.end() }

@@ -30,7 +30,7 @@ final class LinkedCluster: CustomStringConvertible {
     private unowned let pair: ClusterPair
     private var logs: [RaftGroupID: BatchHistory] = [:]
     private var phases: [String: MirrorPhase] = [:]
-    /// False once all disks were rolled back, which contradicts the recorded history.
+    /// See ``stopObserving()``.
     private(set) var isObserved = true
     /// The highest leader epoch that the cluster has advertised to an application.
     var advertisedEpochs: [PairedPartition: Int32] = [:]
@@ -40,6 +40,7 @@ final class LinkedCluster: CustomStringConvertible {
         world = SimulatedWorld(seed: pair.random.next(), trace: Trace { [trace = pair.trace] in trace.note("\(name) \($0)") }) {
             $0 = profile
         }
+        advance(to: pair.now.nanoseconds)
         world.add { _, _ in OutsideClient() }
         for (node, address) in zip(world.nodes, addresses) {
             node.configure {
@@ -151,10 +152,16 @@ final class LinkedCluster: CustomStringConvertible {
         }
     }
 
+    /// Ends the record of what is committed. Call it before a loss of committed entries, which would contradict that record.
+    func stopObserving() {
+        isObserved = false
+        for core in world.nodes.flatMap({ $0.alive?.cores ?? [] }) { core.replication.observer = nil }
+    }
+
     /// Restarts all nodes from older disks. To a client, that is an unclean election.
     func rollBack(to disks: [SimulatedDisk]) {
         powerOff()
-        isObserved = false
+        stopObserving()
         for (node, disk) in zip(world.nodes, disks) { HistoryFaults.rollBack(node, to: disk, in: world) }
         powerOn()
     }

@@ -18,16 +18,19 @@ struct MirrorProfile {
 
     init(seed: UInt64, nodes: Int?) {
         self.seed = seed
-        let (round, index) = seed.quotientAndRemainder(dividingBy: UInt64(MirrorScenario.allCases.count))
-        scenario = MirrorScenario.allCases[Int(index)]
-        switch Int(round % 10) {
+        scenario = MirrorScenario(seed: seed)
+        switch Int(seed / 10 % 10) {
         case 0: sites = []
         case let site where site <= FaultSite.allCases.count: sites = [FaultSite.allCases[site - 1]]
         default: sites = FaultSite.allCases
         }
         var random = SeededRandom(seed: seed ^ 0x4D49_5252_4F52)
-        // A transaction tears when its partitions have different leaders.
-        source = Self.cluster(nodes: nodes ?? (scenario == .failover ? 3 : nil), isFaulty: sites.contains(.source), using: &random)
+        if case .drill = scenario {
+            source = Self.archivingCluster(using: &random)
+        } else {
+            // A transaction tears when its partitions have different leaders.
+            source = Self.cluster(nodes: nodes ?? (scenario == .failover ? 3 : nil), isFaulty: sites.contains(.source), using: &random)
+        }
         target = Self.cluster(nodes: nodes, isFaulty: sites.contains(.target), using: &random)
         linkDelay = .milliseconds(random.pick(1, 5, 30))
     }
@@ -57,6 +60,17 @@ struct MirrorProfile {
         profile.limits.recordLog.tailBytesMax = random.pick(0, 4 << 20)
         profile.limits.recordLog.retentionInterval = .milliseconds(500)
         profile.limits.fetchBytesMax = random.pick(3000, 55 << 20)
+        return profile
+    }
+
+    /// Three nodes. A few records fill an object, so they are uploaded long before the registry's would be due.
+    private static func archivingCluster(using random: inout SeededRandom) -> Profile {
+        var profile = cluster(nodes: 3, isFaulty: true, using: &random)
+        (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits) = (true, false)
+        profile.limits.archive.objectBytesMax = 3 * DrillProducer.paddingBytes
+        profile.limits.archive.delayMax = .seconds(random.pick(3, 600))
+        // Schema ids are unique only while the nodes' clocks differ by less than an outage lasts.
+        profile.misfortunes.removeAll { $0 == .clockJump }
         return profile
     }
 

@@ -31,6 +31,14 @@ final class StepFaults {
         }
     }
 
+    /// Strikes each of the seed's sites once, without beginning a step.
+    func strikeSites(within window: Duration) {
+        for site in pair.profile.sites {
+            calmAt = max(calmAt, pair.now + window + Self.lengthMax)
+            pair.within(window) { [self] in strike(site) }
+        }
+    }
+
     /// Begins the steps that the nodes take on their own, at the moment when their metadata entry is committed.
     func topicChanged(from former: MirrorPhase?, to phase: MirrorPhase) {
         let window = pair.random.pick(.milliseconds(10), pair.profile.linkDelay * 3)

@@ -1,0 +1,90 @@
+import ClusterMetadata
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import Mirror
+import NIOCore
+
+/// The only member of a share group whose `share.auto.offset.reset` is the default, `latest`. It rejects some records, which become dead
+/// letters. Each fetch has a share session of its own.
+final class DrillWorker: MovingApplication {
+    let client: RoamingClient
+    let isClean = true
+    private(set) var progress = 0
+    private let ledger: DrillLedger
+    private unowned let pair: ClusterPair
+    private let group = DrillNames.shareGroup
+    private var memberEpoch: Int32 = 0
+    /// Each topic has one partition.
+    private var assigned: [KafkaUUID] = []
+
+    init(_ ledger: DrillLedger, _ pair: ClusterPair) {
+        (client, self.ledger, self.pair) = (RoamingClient("worker", in: pair.source, pair), ledger, pair)
+    }
+
+    func reset() { (memberEpoch, assigned) = (0, []) }
+
+    func step(isStopping: Bool, done: @escaping () -> Void) {
+        var request = ShareGroupHeartbeatRequest()
+        (request.groupId, request.memberId, request.memberEpoch) = (group, client.name, memberEpoch)
+        (request.subscribedTopicNames, request.rackId) = (DrillNames.partitions.map(\.topic), nil)
+        client.kafka.send(request, toCoordinatorOf: group, versions: 1...1) { [self] result in
+            if let response = client.response(result) { take(response) }
+            let topics = HealthTruth.newestImage(in: client.cluster.world).topics
+            guard let partition = DrillNames.partitions.randomElement(using: &pair.random), let id = topics[partition.topic]?.id,
+                assigned.contains(id)
+            else { return done() }
+            client.findLeader(of: partition) { [self] leader in
+                guard let leader else { return done() }
+                fetch(partition, id, from: leader.broker, done)
+            }
+        }
+    }
+
+    private func take(_ response: ShareGroupHeartbeatResponse) {
+        switch response.errorCode {
+        case .none:
+            memberEpoch = response.memberEpoch
+            assigned = response.assignment?.topicPartitions.filter { !$0.partitions.isEmpty }.map(\.topicId) ?? assigned
+        case .unknownMemberId, .fencedMemberEpoch, .groupIdNotFound: reset()
+        case let code where code.retriable: client.kafka.forgetCoordinator(of: group)
+        case let code: pair.fail("the \(client.cluster) responds to a worker's heartbeat with \(code)")
+        }
+    }
+
+    private func fetch(_ partition: PairedPartition, _ id: KafkaUUID, from broker: Int32, _ done: @escaping () -> Void) {
+        var request = ShareFetchRequest()
+        (request.groupId, request.memberId, request.shareSessionEpoch) = (group, client.name, 0)
+        (request.maxWaitMs, request.maxRecords, request.maxBytes) = (50, 100, 1 << 20)
+        request.topics = [.with { ($0.topicId, $0.partitions) = (id, [ShareFetchRequest.Partition()]) }]
+        client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
+            let response = client.response(result)
+            let found = response?.topics.first?.partitions.first
+            client.handle(found?.errorCode ?? response?.errorCode, of: partition)
+            guard let found, !found.acquiredRecords.isEmpty else { return done() }
+            let offsets: [Int64] = found.acquiredRecords.flatMap { $0.firstOffset...$0.lastOffset }
+            pair.note("\(client.name) on the \(client.cluster) acquires \(offsets) of \(partition)")
+            pair.check { () throws(SimulationFailure) in
+                let records = try LoggedBatch.all(in: found.records ?? ByteBuffer()).flatMap(\.records)
+                ledger.deliver(records.filter { offsets.contains($0.offset) }, of: partition, to: group)
+            }
+            progress += 1
+            acknowledge(offsets.sorted(), in: id, at: broker, done)
+        }
+    }
+
+    /// Ends the session. If the request fails, the records come again.
+    private func acknowledge(_ offsets: [Int64], in id: KafkaUUID, at broker: Int32, _ done: @escaping () -> Void) {
+        var (request, partition) = (ShareAcknowledgeRequest(), ShareAcknowledgeRequest.Partition())
+        (request.groupId, request.memberId, request.shareSessionEpoch) = (group, client.name, -1)
+        partition.acknowledgementBatches = offsets.map { offset in
+            let verdict: DeliveryHistory.Verdict = offset.isMultiple(of: 4) ? .reject : .accept
+            return .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (offset, offset, [verdict.rawValue]) }
+        }
+        request.topics = [.with { ($0.topicId, $0.partitions) = (id, [partition]) }]
+        client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
+            _ = client.response(result)
+            done()
+        }
+    }
+}
