@@ -7,10 +7,8 @@ import Testing
 @Suite struct DrillTests {
     /// The last two digits of a seed, and what its run must reach whatever its random choices are.
     private static let drills: [(UInt64, [DrillCoverage])] = [
-        (0, [.diskRolledBack, .onlyReplicaRecovered, .consumerWentBack, .standbyStoppedAtLoss]),
-        (3, [.namedTopicsRestored, .recordOfRecentSchemaRestored]),
-        (4, [.onlyReplicaRecovered, .archiveReclaimed, .clusterRestored]),
-        (6, [.clusterRestored, .majorityRecovered, .schemaLost]),
+        (4, [.onlyReplicaRecovered, .archiveReclaimed, .clusterRestored, .recordOfRecentSchemaRestored]),
+        (5, [.majorityRecovered, .schemaLost, .namedTopicsRestored]),
         (41, [.diskRolledBack, .majorityRecovered, .schemaLost, .consumerWentBack, .standbyStoppedAtLoss]),
     ]
 
