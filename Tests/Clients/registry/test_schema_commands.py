@@ -221,6 +221,8 @@ def test_an_import_reads_every_page_and_reports_what_it_leaves_out(node: Node) -
         def do_GET(self) -> None:
             path, offset = self.path.partition("?")[0], int(self.path.partition("offset=")[2] or 0)
             replies = {"subjects": names[offset:offset + 2], "versions": [1], "1": {"version": 1, "id": 7, "schema": '"int"'}}
+            if path == "/config/c":
+                replies["c"] = {"normalize": True} | ({"compatibilityLevel": "BACKWARD"} if "defaultToGlobal" in self.path else {})
             last = path.rpartition("/")[2]
             body = json.dumps(replies.get(last, {"error_code": 40401})).encode()
             self.send_response(200 if last in replies else 404)

@@ -4,6 +4,7 @@ import RecordFormats
 /// Finds where a registry answers differently from the one that it was imported from. It only reads them.
 struct RegistryComparison {
     private static let again = "Run the import again"
+    private static let level = "compatibilityLevel"
 
     let source: RegistryClient
     let target: RegistryClient
@@ -81,7 +82,14 @@ struct RegistryComparison {
         let config = try await source.find(RegistryClient.path("config", scope))
         // The defaults of a source that does not report them cannot be compared.
         if config == nil, scope.isEmpty || scope == ImportedNames.globalScope { return [] }
-        let (wanted, actual) = (settings(config), settings(try await target.find(path)))
+        let wanted = settings(config)
+        var actual = settings(try await target.find(path))
+        // Some registries report an inherited level along with a subject's own settings, and others leave it out.
+        if config != nil, wanted[Self.level] == nil, let inherited = try await source.compatibility(of: scope),
+            actual[Self.level] == JSONValue.string(inherited).compactText
+        {
+            actual[Self.level] = nil
+        }
         let label = names.renamed(scope).isEmpty ? "the registry" : names.renamed(scope)
         return Set(wanted.keys).union(actual.keys).sorted().filter { wanted[$0] != actual[$0] }.map { name in
             let remedy = wanted[name] == nil ? "Send `DELETE \(path)` to this registry, and import again" : Self.again
