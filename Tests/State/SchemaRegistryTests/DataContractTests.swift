@@ -44,6 +44,14 @@ import Testing
         #expect(try registry.register("u", int, #""id":7,"guid":"\#(Self.rulesGUID)",\#(Self.rules)"#).id == 7)
     }
 
+    @Test func aClusterWithNodesOfTheFirstReleaseIssuesTheirGUIDs() throws {
+        registry.issuesConfluentGUIDs = false
+        #expect(try registry.register("s", int, Self.rules).json["guid"]?.string == Self.oldGUID)
+        registry.issuesConfluentGUIDs = true
+        #expect(try registry.register("t", int, Self.rules).json["guid"]?.string == Self.oldGUID)
+        #expect(try registry.call("GET /schemas/guids/\(Self.rulesGUID)").code == 200)
+    }
+
     @Test func anIDThatTheFirstReleaseRetiredCanBeImportedAgain() throws {
         let key = #"{"keytype":"NOOP","subject":"retired-7","magic":0}"#
         try registry.reload(from: [(key: key, value: #"{"id":7,"guid":"\#(Self.oldGUID)"}"#)])
@@ -90,6 +98,21 @@ import Testing
         let json = try registry.register("s", int, contract).json
         #expect(json["metadata"]?.compactText == #"{"properties":{"major":"2"}}"#)
         #expect(json["ruleSet"]?.compactText == #"{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"r","type":"T"}]}"#)
+    }
+
+    @Test func aStoredMistakeIsStillFoundAndIsNotTakenForItsCorrection() throws {
+        let mistake = #""metadata":{"tags":{"a":"PII"}},"#
+        try loadOldVersion(mistake)
+        for path in ["/subjects/s", "/subjects/s/versions"] { #expect(try registry.post(path, int, mistake).id == 7) }
+        #expect(try registry.register("t", int, mistake).code == 42201)
+        #expect(try registry.register("s", int, #""metadata":{"tags":{"a":["PII"]}},"#).id == 8)
+    }
+
+    @Test func aMistakeIsImportedOnlyWithTheGUIDOfItsSource() throws {
+        let mistake = #""id":7,"# + Self.rules.replacing("WRITE", with: "READWRITE")
+        try registry.call("PUT /mode", #"{"mode":"IMPORT"}"#)
+        #expect(try registry.register("s", int, mistake).code == 42210)
+        #expect(try registry.register("s", int, #""guid":"\#(Self.oldGUID)","# + mistake).id == 7)
     }
 
     @Test func aStoredMistakeIsNotInheritedAndANewVersionCorrectsIt() throws {

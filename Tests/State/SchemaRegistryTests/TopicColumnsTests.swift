@@ -32,6 +32,20 @@ struct TopicColumnsTests {
         #expect(table.fields(of: value(3, []), header: nil) == nil)
     }
 
+    @Test func bothGUIDsOfASchemaFindItsColumns() throws {
+        registry.issuesConfluentGUIDs = false
+        try registry.register("t-value", TestRegistry.avro("n"), #""metadata":{"properties":{"a":"b"}},"#)
+        let versions = registry.image.versions(of: Subject("t-value", in: Subject.defaultContext))
+        let schema = try #require(versions.first).schema
+        #expect(schema.guid != schema.contentGUID)
+        for guid in [schema.guid, schema.contentGUID] {
+            let number = try #require(UInt128(guid.description.replacing("-", with: ""), radix: 16))
+            let bytes: [UInt8] = withUnsafeBytes(of: number.bigEndian) { Array($0) }
+            let framed: [UInt8] = [1] + bytes + [2]
+            #expect(try columns().fields(of: ByteBuffer(bytes: framed), header: nil) == [PublishedField("n", .long(1))])
+        }
+    }
+
     @Test func protobufMessagesHaveColumns() throws {
         let schema = #"syntax = "proto3"; message M { int64 n = 1; repeated string tags = 2; }"#
         try registry.register("t-value", schema, #""schemaType":"PROTOBUF","#)

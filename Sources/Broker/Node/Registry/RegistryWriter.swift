@@ -60,8 +60,10 @@ final class RegistryWriter {
     private func decide(_ writes: [Write], for group: RaftGroupID, in epoch: Int32) {
         let (image, parser) = (gate.image, gate.parser)
         let isRestored = image.marker == nil && log.isClusterRestored
+        let level = context.gateway.metadata.featureLevel
         runtime.runOnLane(log.lane) { environment in
             var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: isRestored, parser: parser, clock: environment.clock)
+            batch.issuesConfluentGUIDs = level >= FeatureLevel.confluentGUIDs
             var responses: [RegistryResponse?] = []
             for write in writes {
                 responses.append(batch.isFull && !responses.isEmpty ? nil : batch.add(write.request, access: write.access))

@@ -48,7 +48,7 @@ package struct TopicColumns: Sendable {
                 }
                 if let column = known[field] { decoder.columns[field.name, default: []].append(column) }
             }
-            (byID[stored.id], byGUID[stored.guid]) = (decoder, decoder)
+            (byID[stored.id], byGUID[stored.guid], byGUID[stored.contentGUID]) = (decoder, decoder, decoder)
         }
     }
 

@@ -48,14 +48,22 @@ struct ContractBytes: Equatable {
     init(metadata: String?, ruleSet: String?, by formula: Formula = .confluent) throws {
         if let metadata {
             let json = try JSONValue(text: metadata)
-            if formula == .confluent { bytes.append(1) }
+            if formula == .confluent { begin(.metadata, json) }
             for part in ["tags", "properties", "sensitive"] { append(json[part]) }
         }
         if let ruleSet {
             let json = try JSONValue(text: ruleSet)
-            if formula == .confluent { bytes.append(1) }
+            if formula == .confluent { begin(.ruleSet, json) }
             for rule in json.rules { append(rule: rule, by: formula) }
             if formula == .confluent { append(json["enableAt"]) }
+        }
+    }
+
+    /// Release 0.4.0 stored malformed ones too. A correction, such as brackets around a tag, must count as another schema.
+    private mutating func begin(_ part: DataContract.Part, _ json: JSONValue) {
+        switch Result(catching: { try part.canonical(json) }) {
+        case .success: bytes.append(1)
+        case .failure: bytes.append(2)
         }
     }
 

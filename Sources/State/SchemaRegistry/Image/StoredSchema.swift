@@ -60,7 +60,7 @@ final class StoredSchema: Sendable {
     let id: Int32
     /// The one that responses name.
     let guid: SchemaGUID
-    /// The one that follows from the content. It differs if an import or release 0.4.0 chose ``guid``. Both identify the schema.
+    /// The one that follows from the content. It differs if an import or the formula of 0.4.0 chose ``guid``. Both identify the schema.
     let contentGUID: SchemaGUID
     let content: SchemaContent
     /// Another registry has written the text. Release 0.4.0 noted that only if the text was not canonical.

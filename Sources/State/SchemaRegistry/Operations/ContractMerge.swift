@@ -17,10 +17,12 @@ struct ContractMerge {
     private mutating func merge(_ part: DataContract.Part, of body: JSONValue, _ settings: (String) -> JSONValue?, inherited: String?)
         throws -> String?
     {
-        let own = try body.given(part.name).map(part.canonical)
+        var own = body.given(part.name)
         do {
+            own = try own.map(part.canonical)
             if let own, part == .ruleSet { try DataContract.checkRules(of: own) }
-        } catch let error as RegistryError {
+        } catch let error as RegistryError where own?.members != nil {
+            // Release 0.4.0 stored any object, and its producers must still find that version.
             defect = error
         }
         let middle = try own ?? inherited.map { try JSONValue(text: $0) }
@@ -30,9 +32,8 @@ struct ContractMerge {
         do {
             return try part.canonical(merged).compactText
         } catch let error as RegistryError {
-            // Release 0.4.0 stored them without a check.
             let remedy = "It comes from the latest version or the configuration: send a corrected \(part.name), or correct that setting"
-            defect = RegistryError(error.code, "\(error). \(remedy)")
+            defect = defect ?? RegistryError(error.code, "\(error). \(remedy)")
             return merged.compactText
         }
     }

@@ -10,6 +10,8 @@ package struct RegistryBatch: Sendable {
 
     package private(set) var image: RegistryImage
     package let time: WallTime
+    /// False while the cluster may have nodes of release 0.4.0. They find a schema with rules only if it has the GUID that they compute.
+    package var issuesConfluentGUIDs = true
     private(set) var records: [(key: String, value: String?)] = []
     private var bytes = 0
     private let parser: ParsedSchemas
@@ -29,7 +31,9 @@ package struct RegistryBatch: Sendable {
     /// - Returns: the response, which is valid once the batch is committed; nil if the write must wait for the next id.
     package mutating func add(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
         do {
-            let change = try RegistryOperation(request, access: access, image: image, parser: parser, clock: clock).decide()
+            var operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
+            operation.guidFormula = issuesConfluentGUIDs ? .confluent : .firstRelease
+            let change = try operation.decide()
             // A record that no node can load would stop the registry for good.
             for record in change.records { _ = try RegistryRecord(key: Array(record.key.utf8), value: record.value.map { Array($0.utf8) }) }
             for record in change.records { append(record) }

@@ -18,6 +18,8 @@ package struct RegistryOperation: Sendable {
     let image: RegistryImage
     let parser: ParsedSchemas
     let clock: any Clock
+    /// For the GUIDs of new schemas.
+    var guidFormula = ContractBytes.Formula.confluent
 
     package init(_ request: RegistryRequest, access: RegistryAccess, image: RegistryImage, parser: ParsedSchemas, clock: any Clock) {
         (self.request, self.access, self.image, self.parser, self.clock) = (request, access, image, parser, clock)

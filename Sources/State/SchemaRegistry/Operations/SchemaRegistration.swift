@@ -52,8 +52,10 @@ struct SchemaRegistration {
                     + problems.joined(separator: "\n"))
         }
         let numbered = try schema.numbered(number)
+        let guid = try SchemaGUID(of: numbered.content, by: operation.guidFormula)
+        if guid != numbered.guid { try requireUnique(guid, for: numbered) }
         let stored = StoredSchema(
-            id: try id(for: numbered), guid: numbered.guid, contentGUID: numbered.guid, content: numbered.content, isImported: false)
+            id: try id(for: numbered), guid: guid, contentGUID: numbered.guid, content: numbered.content, isImported: false)
         return try change(SubjectVersion(number: number, schema: image.schemas[place(stored.id)]?.schema ?? stored), isNew: true)
     }
 
@@ -77,6 +79,8 @@ struct SchemaRegistration {
             }
             return try change(existing, isNew: false)
         }
+        // A version that comes with a GUID is stored elsewhere already, and records may need it.
+        if let defect = schema.defect, try givenGUID() == nil { throw defect }
         let stored = known ?? StoredSchema(id: id, guid: guid, contentGUID: schema.guid, content: schema.content, isImported: true)
         return try change(SubjectVersion(number: schema.version ?? nextVersion(), schema: stored), isNew: true)
     }

@@ -9,7 +9,7 @@ struct SubmittedSchema {
     let parsed: ParsedSchema
     let id: Int32?
     let version: Int32?
-    /// Why it may be looked up or imported, but not be registered anew.
+    /// Why it may be looked up or copied from another registry, but not be registered anew.
     private(set) var defect: (any Error)?
     private let operation: RegistryOperation
     private let subject: Subject

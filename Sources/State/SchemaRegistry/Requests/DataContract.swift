@@ -66,7 +66,7 @@ enum DataContract {
         JSONValue.Member(name: "kind", value: .string("TRANSFORM")), JSONValue.Member(name: "mode", value: .string("WRITEREAD")),
     ])
 
-    private static let nameLengthMax = 64
+    private static let nameLengthMax = 256
     private static let migrationModes = ["UPGRADE", "DOWNGRADE", "UPDOWN"]
     private static let recordModes = ["WRITE", "READ", "WRITEREAD"]
 
