@@ -73,6 +73,9 @@ package struct Dispatcher {
 
     package func firstReady(from offset: Int64 = 0) -> Int64? { ready.first(from: offset)?.range.lowerBound }
 
+    /// The first record that is ready, or may be once its key is read.
+    package var nextToDeliver: Int64? { [firstReady(), firstUnkeyed, keys.firstRefill(from: 0)].compactMap { $0 }.min() }
+
     package mutating func configure(_ new: DeliveryRules, _ state: DeliveryState, at time: DeliveryTime) {
         let old = rules
         rules = new

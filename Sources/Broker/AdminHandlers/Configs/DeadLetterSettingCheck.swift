@@ -23,7 +23,7 @@ struct DeadLetterSettingCheck {
         result.operations.removeAll { $0.name == Self.owner && $0.verb != .delete && (!mayNameOwner || $0.value == current[Self.owner]) }
         // Setting the same topic again takes the dead letters over, unless the client could not have chosen it.
         let topic = ShareDeliveryConfigs.deadLetterTopic
-        if !alteration.replacesAll, !result.operations.contains(where: { $0.name == Self.owner }),
+        if !alteration.replacesAll, !alteration.operations.contains(where: { $0.name == Self.owner }),
             alteration.operations.contains(where: { $0.name == topic.name && $0.verb == .set }),
             access.shows(.group, group, for: .read), access.shows(.topic, topic.value(in: current), for: .write)
         {

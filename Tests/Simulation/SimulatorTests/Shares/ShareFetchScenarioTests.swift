@@ -30,6 +30,21 @@ import Testing
         #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
     }
 
+    @Test func theBacklogOfOneKeyCountsTowardsTheMinimumBytes() throws {
+        // The key's queue has four records, and the rest are read again.
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 64 }
+        try cluster.createQueue(records: 0, settings: ["share.ordering": "key"])
+        let batch = KeyedBatch(changes: (0..<6).map { .init(key: "k", value: "\($0)") }, timestamp: SimulatedClock.epoch)
+        _ = try cluster.append(batch.encoded, on: 1).get()
+        let worker = try ScriptedWorker(cluster)
+        for offset in Int64(0)..<6 {
+            let pending = worker.beginFetch(waitMilliseconds: 30000, minBytes: 2)
+            try cluster.run(for: .milliseconds(300))
+            try #require(pending.result?.offsets == [offset])
+            try worker.acknowledge([offset], .accept)
+        }
+    }
+
     @Test func aWorkerThatDisconnectsDuringAFetchGivesItsRecordsBackWithoutADelivery() throws {
         let cluster = try ScriptedCluster(nodes: 3)
         cluster.world.network.closesInOrder.store(true, ordering: .relaxed)

@@ -45,11 +45,8 @@ final class DeadLetterWriter {
         let (state, name) = (leader.state, leader.settings.deadLetterTopic)
         let offsets = state.archivingOffsets(max: Self.lettersMax)
         guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
-        let begunTopic = state.deadLetterWrite.flatMap { targets.cluster.metadata.topic(id: $0.topicID) }
-        if let denial = targets.denial(from: leader.partition.topic, to: begunTopic?.name ?? name, under: leader.settings) {
-            return fail(denial, remedy: Self.permissionRemedy)
-        }
-        if let write = state.deadLetterWrite, let topic = begunTopic {
+        if let write = state.deadLetterWrite, let topic = targets.cluster.metadata.topic(id: write.topicID) {
+            if let denial = denial(ofTarget: topic.name) { return fail(denial, remedy: Self.permissionRemedy) }
             return compose(write.offsets, for: topic, isBegun: true) { $0.send($1, as: write, to: topic) }
         }
         // The target of a begun write may be missing only because this node's metadata is old.
@@ -62,7 +59,11 @@ final class DeadLetterWriter {
             })
     }
 
+    /// Ask in the turn that composes the batch, because the settings decide whether it has copies.
+    private func denial(ofTarget name: String) -> String? { targets.denial(from: leader.partition.topic, to: name, under: leader.settings) }
+
     private func findTarget(_ name: String, for offsets: [Int64]) {
+        if let denial = denial(ofTarget: name) { return fail(denial, remedy: Self.permissionRemedy) }
         let next = step { (writer, found: Result<TopicRecord, DeadLetterTargets.Obstacle>) in
             switch found {
             case .failure(let obstacle): writer.fail(obstacle.reason)

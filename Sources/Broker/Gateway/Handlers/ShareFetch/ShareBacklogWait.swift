@@ -77,8 +77,7 @@ final class ShareBacklogWait {
     private static func measure(_ leader: SharePartitionLeader?, enough: Int, done: @escaping (Int) -> Void) {
         guard let leader else { return done(enough) }
         leader.prepareToDeliver()
-        let (dispatcher, committedOnly) = (leader.dispatcher, leader.settings.committedOnly)
-        let next = min(dispatcher.firstReady() ?? .max, dispatcher.firstUnkeyed ?? .max)
+        let (next, committedOnly) = (leader.dispatcher.nextToDeliver ?? .max, leader.settings.committedOnly)
         let end = leader.partition.readableEnd(committedOnly: committedOnly)
         guard next < end else { return done(0) }
         guard next >= leader.partition.localStart else { return done(enough) }

@@ -119,7 +119,7 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             var entry = Response.Redrive.with { ($0.topic, $0.partitionIndex) = (asked.topic, asked.partitionIndex) }
             if !access.allows(.read, on: .topic, asked.topic) {
                 entry.errorCode = .topicAuthorizationFailed
-            } else if Self.isMeant(metadata.topics[asked.topic], by: asked.topicId),
+            } else if Self.isMeant(asked.topic, by: asked.topicId, in: metadata),
                 let record = metadata.partition(asked.topic, asked.partitionIndex)
             {
                 let operation = ShareStateOperation.redrive(
@@ -142,11 +142,12 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         }
     }
 
-    /// Whether a topic has the records of the topic with this id. A restored topic has a new id, but the records of its origin.
+    /// Whether a topic has the records of the topic with this id. A restored topic has a new id, and a mirror may have one.
     /// - Parameter id: zero for a dead letter of release 0.4.0, which has only the topic's name.
-    private static func isMeant(_ topic: TopicRecord?, by id: KafkaUUID) -> Bool {
-        guard let topic else { return false }
-        return id.isZero || id == topic.id || ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))?.topicID == "\(id)"
+    private static func isMeant(_ name: String, by id: KafkaUUID, in metadata: MetadataImage) -> Bool {
+        guard let topic = metadata.topics[name] else { return false }
+        if id.isZero || id == topic.id || id == metadata.mirrors[topic.id]?.sourceID { return true }
+        return ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))?.topicID == "\(id)"
     }
 
     private static func result(
