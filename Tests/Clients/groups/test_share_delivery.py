@@ -81,6 +81,8 @@ def test_dead_letters_need_the_acls_of_the_user_who_configured_them(new_node: Ca
     acls(node, "add", "alice", "--allow", "read", "--topic", name)
     await_letter("salary-1")
     acls(node, "add", "alice", "--deny", "write", "--topic", "dlq.own")
+    # A tool that sends back the settings that it has read does not take over.
+    node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.own", "--config=errors.deadletterqueue.owner=User:alice at 127.0.0.1")
     reject("salary-2", "Write on topic dlq.own")
     node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.own")
     await_letter("salary-2")
