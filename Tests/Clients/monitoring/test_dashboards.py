@@ -147,6 +147,7 @@ def test_every_query_shows_something(new_cluster, tmp_path):
     topic, group = fresh("shown"), fresh("g-shown")
     with Wire("127.0.0.1", cluster.port) as wire:
         assert wire.create_topic(topic, 6, replicas=3) == 0
+    cluster.nodes[0].martlet("topics", "create", "published", "--config", "seaweedmq.topic=kafka/published")
     source = new_cluster(1)
     source.nodes[0].martlet("topics", "create", "mirrored")
     cluster.nodes[0].martlet("mirror", "create", "old", "--from", source.address, "--topics", "mirrored")
