@@ -75,8 +75,7 @@ final class PublisherHub {
     }
 
     /// A connection that has room for another call.
-    /// - Parameter address: nil for the broker that a lookup would try first.
-    func connection(to address: ServerAddress? = nil) -> BrokerConnection { brokers.connection(to: address ?? brokers.preferred) }
+    func connection(to address: ServerAddress) -> BrokerConnection { brokers.connection(to: address) }
 
     /// Succeeds when the broker has ended the partition's previous stream. Until then, it would lose records from a new stream.
     func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> { endings[partition] ?? loop.makeSucceededVoidFuture() }

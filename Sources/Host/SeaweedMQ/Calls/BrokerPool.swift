@@ -26,9 +26,6 @@ final class BrokerPool {
         for address in configured { meters[address] = BrokerMeters(address) }
     }
 
-    /// The broker that a lookup tries first.
-    var preferred: ServerAddress { candidates[0] }
-
     /// A connection that has room for another call.
     func connection(to address: ServerAddress) -> BrokerConnection {
         if let open = connections[address]?.first(where: { $0.callCount < patience.callsPerConnection }) { return open }
