@@ -36,6 +36,8 @@ package struct Setting: Hashable {
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
         if isSecret || KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") { return "[hidden]" }
+        // A regular expression is compiled at run time, which would slow every start of a node.
+        guard value.contains("@") else { return value }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
     }
 
