@@ -96,9 +96,8 @@ final class ArchiveUploader: CoreService {
     private func start(_ job: PartitionArchiver.Job, of group: RaftGroupID, by archiver: PartitionArchiver, _ access: ArchiveAccess) {
         running = (running.jobs + 1, running.bytes + job.bytes)
         let names = ReplicatedState(topic: context.engine.partition(group)?.settings.topicName ?? "").prerequisiteTopics
-        let needed = prerequisites.filter { names.contains($0.name) }
-        archiver.run(job, access) { done in
-            Self.wait(for: needed[...], done)
+        archiver.run(job, access) { [weak self] done in
+            self?.wait(for: names[...], done)
         } progress: { [weak self] in
             self?.lookAgain(at: group)
         } done: { [weak self] in
@@ -108,10 +107,10 @@ final class ArchiveUploader: CoreService {
         }
     }
 
-    private static func wait(for needed: ArraySlice<UploadPrerequisite>, _ done: @escaping UploadPrerequisite.Done) {
-        guard let first = needed.first else { return done(nil) }
-        first.wait { obstacle in
-            if obstacle == nil { wait(for: needed.dropFirst(), done) } else { done(obstacle) }
+    private func wait(for topics: ArraySlice<String>, _ done: @escaping UploadPrerequisite.Done) {
+        guard let first = prerequisites.first(where: { $0.name == topics.first }) else { return done(nil) }
+        first.wait { [weak self] obstacle in
+            if obstacle == nil { self?.wait(for: topics.dropFirst(), done) } else { done(obstacle) }
         }
     }
 

@@ -49,7 +49,7 @@ final class ClusterArchiver: CoreService {
     private var topics: [KafkaUUID: TopicRecord] = [:]
     private var topicsVersion: UInt64?
     private var deletions: [ClusterManifestWriter.Deletion] = []
-    /// The latest flush, and the version of the metadata when it began.
+    /// The latest flush, and the version of the metadata that it waits for.
     private var flushing = (serial: 0, version: UInt64(0))
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
@@ -63,6 +63,8 @@ final class ClusterArchiver: CoreService {
         for id in delta.topicsConfigured.union(delta.created.map(\.topic)) {
             guard let topic = image.topic(id: id), topic.writesToArchive else { continue }
             if topics.isEmpty { next = .origin }
+            // A flush's recovery point may enable tiered storage for a dead-letter topic, which the manifest must then show.
+            if topics[id] == nil, delta.topicsConfigured.contains(id) { flushing.version = max(flushing.version, image.version) }
             (topics[id], topicsVersion) = (topic, nil)
         }
     }

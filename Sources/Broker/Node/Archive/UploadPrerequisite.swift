@@ -55,7 +55,8 @@ final class UploadPrerequisite {
 
     private func attempt() {
         guard let topic = context.gateway.metadata.topics[name] else {
-            return context.configuration.servesRegistry ? consultController() : finish(nil)
+            let mayExist = context.configuration.servesRegistry || ClusterWideSettings(context.gateway.metadata).servesRegistry
+            return mayExist ? consultController() : finish(nil)
         }
         guard !topic.leavesTieringOpen else { return consultController() }
         guard topic.uploadsRecords, let group else { return finish(nil) }

@@ -31,7 +31,7 @@ struct RestoreArchive: AsyncParsableCommand {
     @Flag(help: "For a rehearsal: the archive keeps its owner, and the restored topics never write to it or delete from it.")
     var readOnly = false
     @Flag(help: "Take the archive even if its owner is running. That cluster then stops archiving.") var takeOver = false
-    @Flag(help: "Restore what is left although records, offsets or replicas would be lost.") var acceptLoss = false
+    @Flag(help: "Restore what is left although records, schemas, offsets or replicas would be lost.") var acceptLoss = false
 
     // The command names each of these when it applies, and --help-hidden lists them.
     @Option(help: ArgumentHelp("Default: the topic's former one, or the cluster's default if that is higher.", visibility: .hidden))
