@@ -2,6 +2,7 @@ import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaProtocol
 import Storage
 
 /// Applies changed topic and broker configs to the open partitions of a core.
@@ -15,8 +16,9 @@ final class TopicConfigUpdater: CoreService {
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        guard delta.brokersConfigured || !delta.topicsConfigured.isEmpty else { return }
-        for topic in image.topics.values where delta.brokersConfigured || delta.topicsConfigured.contains(topic.id) {
+        let changed = delta.topicsConfigured.union(Self.grownAndPublished(in: delta, image))
+        guard delta.brokersConfigured || !changed.isEmpty else { return }
+        for topic in image.topics.values where delta.brokersConfigured || changed.contains(topic.id) {
             var settings = PartitionSettings(of: topic, in: image, on: context.configuration)
             if settings.archive != nil { features.usesArchive = true }
             if settings.published != nil { features.usesPublishing = true }
@@ -26,6 +28,13 @@ final class TopicConfigUpdater: CoreService {
                 context.engine.partition(partition.group)?.configure(settings)
             }
         }
+    }
+
+    /// The published topics that got more partitions. Their other partitions must learn the new count.
+    private static func grownAndPublished(in delta: MetadataDelta, _ image: MetadataImage) -> Set<KafkaUUID> {
+        let new = delta.created.filter { $0.index == 0 }.map(\.topic)
+        let grown = Set(delta.created.map(\.topic)).subtracting(new)
+        return grown.filter { image.topic(id: $0)?.configs[TopicConfigs.seaweedmqTopic.name] != nil }
     }
 }
 

@@ -45,6 +45,13 @@ struct PublishingPositionTests {
         try cluster.awaitPublished([0, 1, 2, 3], in: "a")
     }
 
+    @Test func aPartitionLearnsOfAddedPartitions() throws {
+        let cluster = try cluster()
+        let added = PartitionRecord(group: try #require(cluster.metadata(on: 1)).nextGroup, replicas: [NodeID(1)])
+        try cluster.commit(.addPartitions(topic: cluster.world.topics[0].id, [added]))
+        try cluster.run(until: "partition 0 has the new count") { cluster.replica(on: 1)?.settings.published?.partitionCount == 2 }
+    }
+
     @Test func deletedRecordsAreAProblemUntilAReset() throws {
         let cluster = try cluster()
         try cluster.run(until: "the position is logged") { cluster.position != nil }
