@@ -75,7 +75,7 @@ struct HealthTruth {
     /// The faults of the cluster, and those of the node itself.
     func faults(knownTo node: SimulatedNode) -> Set<Fault> {
         let id = node.configuration.id
-        var faults = common.union((node.alive?.node.problems.all ?? []).map { .node(id, $0.kind.rawValue) })
+        var faults = common.union((node.passingProblems ?? []).map { .node(id, $0.kind.rawValue) })
         if node.disk.faults.capacity < .max { faults.insert(.node(id, HealthProblem.Kind.diskFull.rawValue)) }
         return faults
     }
@@ -91,4 +91,9 @@ struct HealthTruth {
         }
         return newest.image
     }
+}
+
+extension SimulatedNode {
+    /// The node's problems, except `publishing_skipped`, which lasts until an operator accepts the loss. nil if the node is down.
+    var passingProblems: [NodeProblem]? { alive?.node.problems.all.filter { $0.kind != .publishingSkipped } }
 }

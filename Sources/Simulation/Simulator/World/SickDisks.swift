@@ -47,7 +47,7 @@ struct SickDisks {
         if world.profile.hasShortages { return try Shortages(world).verifyStuckFollowerIsReported() }
         guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= FeatureLevel.diskReports
         else { return }
-        try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.alive?.node.problems.all.isEmpty ?? false } }
+        try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.passingProblems?.isEmpty ?? false } }
         try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
         // A replica that is far behind cannot stand in for the hanging one.
         try wait(120, "a replica does not catch up") { haveReplicasCaughtUp }
@@ -77,7 +77,7 @@ struct SickDisks {
             }
         }
         try wait(3, "writes stall while one disk hangs") { world.clients[first...].allSatisfy { ($0 as? Producer)?.acknowledged == 1 } }
-        try wait(60, "node \(victim.index) does not recover") { victim.alive?.node.problems.all.isEmpty ?? false }
+        try wait(60, "node \(victim.index) does not recover") { victim.passingProblems?.isEmpty ?? false }
         // Let the node take its leaderships back.
         try world.run(until: world.queue.now + 3_000_000_000)
     }
