@@ -54,16 +54,15 @@ package struct ShareStateServer {
             guard isLeading, let shares = host.engine.shares(of: request.partition) else { return done(.failure(.notLeaderOrFollower)) }
             let leader = host[Name(request.group), request.partition]
             let lowered = { (offset: Int64) in max(-1, min(offset, shares.latestOffset ?? shares.offsets.upperBound)) }
+            // Records that were deleted before the group started must not be reported as lost.
+            let clamped = { (offset: Int64) in lowered(offset < 0 ? offset : max(offset, shares.offsets.lowerBound)) }
             switch request.operation {
             case .initialize where leader != nil: done(.success(ShareStateResult()))
-            case .initialize(let epoch, let offset): change(.create(startOffset: lowered(offset)), epoch, for: request, in: shares, done)
+            case .initialize(let epoch, let offset): change(.create(startOffset: clamped(offset)), epoch, for: request, in: shares, done)
             // A mirror is about to learn whether its source has that offset.
             case .reset(_, let offset) where shares.latestOffset == nil && offset > shares.offsets.upperBound:
                 done(.failure(.notLeaderOrFollower))
-            case .reset(let epoch, let offset):
-                // Records that were deleted before the reset must not be reported as lost.
-                let start = offset < 0 ? offset : max(offset, shares.offsets.lowerBound)
-                change(.reset(startOffset: lowered(start)), epoch, for: request, in: shares, done)
+            case .reset(let epoch, let offset): change(.reset(startOffset: clamped(offset)), epoch, for: request, in: shares, done)
             case .delete(let epoch): change(.delete, epoch, for: request, in: shares, done)
             case .describe(let offset, let rangesMax):
                 guard let leader else { return done(.success(ShareStateResult())) }

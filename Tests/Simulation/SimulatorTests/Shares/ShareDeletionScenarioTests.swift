@@ -37,6 +37,18 @@ import Testing
         #expect(try cluster.share().waiting == 1)
     }
 
+    @Test func stateThatIsCreatedAgainStartsAtTheLogStart() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 3)
+        _ = try cluster.share(.delete(epoch: 2))
+        try cluster.deleteRecords(before: 2)
+        _ = try cluster.share(.initialize(epoch: 3, startOffset: 0))
+        let worker = try ScriptedWorker(cluster)
+        #expect(try worker.fetch() == [2])
+        try worker.acknowledge([2], .accept)
+        #expect(deleted(in: cluster) == 0)
+    }
+
     @Test func aResetBelowTheLogStartLosesNothing() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createQueue(records: 3)
