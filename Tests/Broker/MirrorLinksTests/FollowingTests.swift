@@ -127,6 +127,17 @@ import Testing
         #expect(try pair.produce(1, on: pair.mirror) == 1)
     }
 
+    @Test func aRegisteredSettingForbidsDeletingMirrors() throws {
+        let settings = ClusterWideSettings.registration(
+            servesRegistry: false, hasArchive: false, staticConfigs: ["delete.topic.enable": "false"])
+        let security = NodeSecurity(listeners: [], exemptions: nil, settings: settings)
+        let pair = try LinkedPair()
+        try pair.link()
+        commit(pair.mirror.image.nodes.keys.map { MetadataCommand.registerSecurity($0, security) }, on: pair.mirror)
+        #expect(try pair.perform(.delete(link: "old", deletesTopics: true, isDryRun: false)).code == .policyViolation)
+        #expect(pair.mirror.image.topics["orders"] != nil)
+    }
+
     @Test func aPromotedTopicKeepsTheAclsThatTheSourceDeletes() throws {
         let pair = try withAuthorizer()
         let rules = ["orders", "orders-2"].map { AccessRule(.allow, .all, on: ResourcePattern(.topic, $0), to: "User:*") }
