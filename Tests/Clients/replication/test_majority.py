@@ -145,6 +145,7 @@ def test_a_partition_whose_only_disk_is_lost_restarts_empty_on_request(new_clust
     victim.start()
     assert victim.says(f"no leader can be elected for single-{lost}", 30) and victim.says("martlet cluster recover --execute")
     assert f"single-{lost}" in command(first, "recover", status=1)
+    assert f"the backup lacks single-{lost}" in command(first, "check-backup", "1", "2", "3", status=1)
     assert f"single-{lost}: has no replica left: restarting it empty loses all its records" in command(first, "recover", "--execute", status=1)
     assert f"single-{lost}: restarted empty, and lost all its records" in command(first, "recover", "--execute", "--accept-loss")
     cluster.wait_healthy()

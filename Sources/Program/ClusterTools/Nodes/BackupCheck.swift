@@ -38,7 +38,10 @@ package struct BackupCheck: Encodable, Equatable, Sendable {
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         var inSync: [TopicPartition: [Int32]] = [:]
         for topic in view.topics {
-            for partition in topic.partitions { inSync[TopicPartition(topic.name, partition.index)] = partition.inSync }
+            // Without a leader, every running replica is listed as in sync, even an emptied one.
+            for partition in topic.partitions {
+                inSync[TopicPartition(topic.name, partition.index)] = partition.leader < 0 ? [] : partition.inSync
+            }
         }
         return try BackupCheck(of: nodes, partitions: inSync, account: account)
     }
