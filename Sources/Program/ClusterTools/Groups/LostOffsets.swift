@@ -30,17 +30,30 @@ package struct LostOffsets {
             giveUp(because: "a group coordinator has no leader")
             return
         }
+        var denial: KafkaClientError?
         do throws(KafkaClientError) {
-            for group in try await client.listGroups() where group.type != "share" { try await lowerOffsets(of: group.id) }
+            for group in try await client.listGroups() where group.type != "share" {
+                do throws(KafkaClientError) {
+                    try await lowerOffsets(of: group.id)
+                } catch {
+                    // A second run would find nothing to recover, so this is the only chance for the other groups.
+                    guard error.code == .groupAuthorizationFailed || error.code == .topicAuthorizationFailed else { throw error }
+                    denial = error
+                }
+            }
+            if let denial { giveUp(because: "\(denial)") }
         } catch {
             giveUp(because: "\(error)")
         }
     }
 
     private mutating func giveUp(because reason: String) {
-        for place in lostEpochs.keys {
-            problems[place] = "committed offsets may be past its records (\(reason)): check them with `martlet groups describe`"
-        }
+        let text = "committed offsets may be past its records (\(reason)): check them with `martlet groups describe`"
+        for place in lostEpochs.keys { report(text, for: place) }
+    }
+
+    private mutating func report(_ text: String, for place: TopicPartition) {
+        problems[place] = problems[place].map { "\($0); \(text)" } ?? text
     }
 
     private mutating func lowerOffsets(of group: String) async throws(KafkaClientError) {
@@ -62,7 +75,7 @@ package struct LostOffsets {
             for (place, new) in lowered where committed[place]?.leaderEpoch == nil {
                 let remedy = "martlet groups reset-offsets \(group.shellWord) --topic \(place.topic):\(place.partition)"
                 let text = "group \(group) would skip new records: stop it, and run `\(remedy) --to-offset \(new.offset) --execute`"
-                problems[place] = problems[place].map { "\($0); \(text)" } ?? text
+                report(text, for: place)
             }
         }
     }
