@@ -74,6 +74,7 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
         ({"replica": 5}, "replica"),
         ({"replicas": 2}, "replicas"),
         ({"config": {"peers": "1@a:1"}}, "remove peers"),
+        ({"config": {"expected-nodes": 3}}, "remove expected-nodes"),
         ({"config": {"tls": {"ca": "/a"}}}, "remove tls.ca"),
         ({"config": {"num.partitions": 2, "num": {"partitions": 3}}}, "set twice"),
         ({"external": {"mode": "single", "host": "a", "type": "NodePort", "allowAnonymous": True}}, "a node port"),

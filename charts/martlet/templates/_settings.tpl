@@ -58,7 +58,7 @@ archive.{{ $key }}: {{ quote $value }}
 {{- include "martlet.flatten" (list $config "" .Values.config) }}
 {{- $own := include "martlet.ownSettings" . | fromYaml }}
 {{- range keys (omit $config "super.users") }}
-  {{- if or (hasKey $own .) (has . (list "node.id" "broker.id" "advertised" "advertised.listeners" "listeners" "log.dirs" "peer-advertised")) }}
+  {{- if or (hasKey $own .) (has . (list "node.id" "broker.id" "advertised" "advertised.listeners" "listeners" "log.dirs" "peer-advertised" "expected-nodes")) }}
     {{- fail (printf "config: remove %s, which the chart sets" .) }}
   {{- end }}
 {{- end }}
