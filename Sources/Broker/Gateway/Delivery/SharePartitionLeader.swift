@@ -353,8 +353,8 @@ final class SharePartitionLeader {
         let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
         let committedOnly = settings.committedOnly
         let isSmall = isLoneRetry || host.budget.isTight
-        // Keys must be read in order, so their reads are never skipped.
-        let mayPostpone = !withKeys && offset < partition.localStart
+        // New keys must be read in order, so their reads are never skipped.
+        let mayPostpone = offset != dispatcher.firstUnkeyed && offset < partition.localStart
         var (hasReturned, isInBackground) = (false, false)
         var patience: Timers.ID?
         if mayPostpone {
