@@ -298,6 +298,7 @@ package struct Dispatcher {
     package mutating func plan(
         _ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, _ state: DeliveryState, at time: DeliveryTime
     ) throws(AcknowledgementError) -> Plan {
+        paces.note(acknowledgements, by: holder.session, lockDuration: rules.lockDuration, at: time.instant)
         var (plan, covered) = (Plan(), Int64(0))
         // Records that are released together become due together, so that one read serves their retry.
         let jitter = Double.random(in: 0...1, using: &random)
@@ -333,10 +334,6 @@ package struct Dispatcher {
     /// Call it right after the plan's changes were proposed.
     package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
         for change in plan.changes { settling.insert(change.offsets) }
-        if let session = plan.held.first?.lock.holder.session {
-            let count = plan.changes.reduce(0) { $0 + $1.offsets.count }
-            paces.noteFinished(count, by: session, lockDuration: rules.lockDuration, at: time.instant)
-        }
         for (offsets, lock, kind) in plan.held {
             unlock(offsets, of: lock.holder)
             switch kind {
@@ -351,8 +348,8 @@ package struct Dispatcher {
 
     /// Frees the records of a session that has ended, without a back-off.
     package mutating func release(session: UInt64, at time: DeliveryTime) {
-        abandon(backsOff: false, at: time) { $0.holder.session == session }
         paces.remove(session)
+        abandon(backsOff: false, at: time) { $0.holder.session == session }
     }
 
     private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {

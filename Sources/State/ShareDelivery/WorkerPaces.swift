@@ -1,51 +1,82 @@
 import Environment
 
-/// Measures how fast each session finishes records, so that a fetch acquires no more than its worker finishes in half the lock's duration.
+/// Measures how fast each session finishes records, so that a fetch acquires no more than its worker finishes within the lock.
+///
+/// The aim lies halfway between the worker's quickest acknowledgement and the end of the lock. A worker that needs the same time for any
+/// number of records therefore gets more with each fetch.
 struct WorkerPaces {
     private struct Pace {
-        /// The start of the measurement. The session has held records ever since.
+        /// The start of the measurement.
         var since: Instant
         var finished = 0
-        var limit = WorkerPaces.firstLimit
-        /// A worker that processes its records in parallel gains nothing from fewer, so only an expired lock lowers this.
-        var floor = WorkerPaces.firstLimit
+        var quickest: Duration?
+        var limit: Int
+        /// The limit at the start of the measurement. It is not lowered while the worker is in time.
+        var previous: Int
+        /// Only an expired lock lowers this.
+        var floor = WorkerPaces.firstLimitMin
+        /// A lock has expired, and the measurement goes on until the worker acknowledges.
+        var isLate = false
     }
 
-    /// For a session that has finished nothing yet.
-    static let firstLimit = 32
+    private static let firstLimitMin = 32
     /// A few quick records say little about many.
     private static let growthMax = 8
+    private static let unlimited = Int(Int32.max)
 
     private var paces: [UInt64: Pace] = [:]
+    /// A new session continues where the last one has ended, so that workers with short lives get more too.
+    private var firstLimit = WorkerPaces.firstLimitMin
 
-    var byteCount: Int { paces.count * 64 }
+    var byteCount: Int { paces.count * 96 }
 
     /// How many records one fetch may acquire.
-    func limit(of session: UInt64) -> Int { paces[session]?.limit ?? Self.firstLimit }
+    func limit(of session: UInt64) -> Int { paces[session]?.limit ?? firstLimit }
 
     /// Call it when a session that holds no records acquires some.
     mutating func begin(_ session: UInt64, at now: Instant) {
-        var pace = paces[session] ?? Pace(since: now)
-        (pace.since, pace.finished) = (now, 0)
+        var pace = paces[session] ?? Pace(since: now, limit: firstLimit, previous: firstLimit)
+        guard !pace.isLate else { return }
+        (pace.since, pace.finished, pace.previous) = (now, 0, pace.limit)
         paces[session] = pace
     }
 
-    mutating func noteFinished(_ count: Int, by session: UInt64, lockDuration: Duration, at now: Instant) {
-        guard count > 0, var pace = paces[session] else { return }
-        pace.finished += count
+    /// Acknowledgements that come too late count too, because they show the worker's speed.
+    mutating func note(_ acknowledgements: [RecordAcknowledgement], by session: UInt64, lockDuration: Duration, at now: Instant) {
+        guard var pace = paces[session] else { return }
+        var count = 0
+        for acknowledgement in acknowledgements {
+            switch acknowledgement.kind {
+            case .accept, .release, .reject: count += Int(min(acknowledgement.offsets.length, Int64(Self.unlimited)))
+            // A worker that renews its locks is never too slow.
+            case .renew: (pace.limit, pace.floor) = (Self.unlimited, Self.unlimited)
+            case .gap, .undelivered: break
+            }
+        }
+        if count > 0 { Self.measure(count, in: &pace, lockDuration: lockDuration, at: now) }
+        paces[session] = pace
+    }
+
+    private static func measure(_ count: Int, in pace: inout Pace, lockDuration: Duration, at now: Instant) {
         let elapsed = max(now - pace.since, .milliseconds(1))
-        let estimate = Double(pace.finished) * (lockDuration / elapsed) / 2
-        let ceiling = max(pace.limit, pace.finished * Self.growthMax)
-        pace.limit = max(pace.floor, Int(min(estimate, Double(ceiling))))
-        if elapsed > lockDuration { (pace.since, pace.finished) = (now, 0) }
+        if elapsed < lockDuration { pace.quickest = min(pace.quickest ?? elapsed, elapsed) }
+        (pace.finished, pace.isLate) = (min(pace.finished + count, unlimited), false)
+        let aim = (min(pace.quickest ?? .zero, lockDuration) + lockDuration) / 2
+        let estimate = Double(pace.finished) * (aim / elapsed)
+        let ceiling = max(pace.limit, pace.finished * growthMax)
+        pace.limit = max(pace.floor, elapsed <= aim ? pace.previous : 0, Int(min(estimate, Double(ceiling))))
+        if elapsed > lockDuration { (pace.since, pace.finished, pace.previous) = (now, 0, pace.limit) }
+    }
+
+    /// The worker's speed is unknown until it acknowledges, so it gets single records.
+    mutating func noteExpiry(of session: UInt64) {
+        guard var pace = paces[session] else { return }
+        (pace.limit, pace.previous, pace.floor, pace.isLate) = (1, 1, 1, true)
         paces[session] = pace
     }
 
-    /// The worker's speed is unknown then, so a single record measures it again.
-    mutating func noteExpiry(of session: UInt64) {
-        paces[session]?.limit = 1
-        paces[session]?.floor = 1
+    mutating func remove(_ session: UInt64) {
+        guard let pace = paces.removeValue(forKey: session) else { return }
+        firstLimit = max(Self.firstLimitMin, pace.limit)
     }
-
-    mutating func remove(_ session: UInt64) { paces[session] = nil }
 }

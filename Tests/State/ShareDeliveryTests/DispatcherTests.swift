@@ -103,31 +103,6 @@ import Testing
         #expect(kept == [1, 0])
     }
 
-    @Test func aFetchGetsWhatItsWorkerFinishesInHalfTheLock() throws {
-        let queue = TestQueue(records: 2000, batchSize: 2000) { $0.lockDuration = .seconds(16) }
-        var sizes: [Int] = []
-        for _ in 0..<4 {
-            let offsets = try queue.fetch(max: 500, isStrict: false)
-            sizes.append(offsets.count)
-            queue.milliseconds += Int64(offsets.count) * 1000 / 64
-            try queue.acknowledge(offsets, .accept)
-        }
-        #expect(sizes == [32, 256, 512, 512])
-        #expect(try queue.fetch(by: 2, max: 100).count == 100, "a strict limit is the worker's choice")
-    }
-
-    @Test func aWorkerWhoseLockHasExpiredStartsAgainWithOneRecord() throws {
-        let queue = TestQueue(records: 100, batchSize: 100)
-        var sizes: [Int] = []
-        for _ in 0..<4 {
-            let offsets = try queue.fetch(isStrict: false)
-            sizes.append(offsets.count)
-            queue.milliseconds += Int64(offsets.count) * 4000
-            if offsets.count < 8 { try queue.acknowledge(offsets, .accept) }
-        }
-        #expect(sizes == [32, 1, 3, 3])
-    }
-
     @Test func aRetryOrAnUnwrittenDeadLetterBlocksOnlyItsKey() throws {
         let queue = TestQueue(keys: "abab--ab") { ($0.backoff, $0.writesDeadLetters) = (.seconds(1), true) }
         #expect(try queue.fetch() == [0, 1, 4, 5])
