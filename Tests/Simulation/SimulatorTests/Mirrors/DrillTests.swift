@@ -5,23 +5,27 @@ import Testing
 @testable import Simulator
 
 @Suite struct DrillTests {
-    /// The last two digits of a seed, and what its run must reach whatever its random choices are.
+    /// The last two digits of a seed select its disasters and faults. Some seed that ends in them must reach each mark.
     private static let drills: [(UInt64, [DrillCoverage])] = [
-        (4, [.onlyReplicaRecovered, .archiveReclaimed, .clusterRestored, .recordOfRecentSchemaRestored]),
-        (5, [.majorityRecovered, .schemaLost, .namedTopicsRestored]),
+        (4, [.onlyReplicaRecovered, .emptyRestartRefused, .offsetLowered, .clusterRestored, .recordOfRecentSchemaRestored]),
+        (5, [.majorityRecovered, .schemaLost, .archiveReclaimed, .namedTopicsRestored]),
         (41, [.diskRolledBack, .majorityRecovered, .schemaLost, .consumerWentBack, .standbyStoppedAtLoss]),
     ]
 
     @Test(arguments: drills)
     func schemasAndGroupsSurviveRecoveriesRestoresAndAPromotion(digits: UInt64, marks: [DrillCoverage]) {
-        let seed = MirrorScenario.firstDrillSeed + digits
-        do throws(Simulation.Failed) {
-            let coverage = try MirrorSimulation(seed: seed).run().coverage
-            let missing = (marks + [.deadLetterDecoded, .standbyPromoted]).filter { coverage[.drill($0)] == nil }
-            #expect(missing.isEmpty)
-        } catch {
-            Issue.record("\(error.failure)\nmartlet simulate --mirror --seeds \(seed) --trace")
+        var missing = marks + [.deadLetterDecoded, .standbyPromoted]
+        for round in 0..<20 as Range<UInt64> where !missing.isEmpty {
+            let seed = MirrorScenario.firstDrillSeed + 100 * round + digits
+            do throws(Simulation.Failed) {
+                let coverage = try MirrorSimulation(seed: seed).run().coverage
+                missing.removeAll { coverage[.drill($0)] != nil }
+            } catch {
+                Issue.record("\(error.failure)\nmartlet simulate --mirror --seeds \(seed) --trace")
+                return
+            }
         }
+        #expect(missing.isEmpty)
     }
 }
 

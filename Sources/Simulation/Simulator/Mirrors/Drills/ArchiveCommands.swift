@@ -5,13 +5,14 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 import Node
 import Storage
 
 /// Runs the procedures of `martlet archive flush`, `restore` and `reclaim` against a cluster of a ``Drill``.
 struct ArchiveCommands {
     /// A request that the object store failed is retried within a minute.
-    private static let uploadTimeMax = Duration.seconds(120)
+    static let uploadTimeMax = Duration.seconds(120)
 
     private let admin: DrillAdmin
     private let pair: ClusterPair
@@ -31,6 +32,12 @@ struct ArchiveCommands {
         guard isBehindArchive else { return }
         try drive("reclaim") { ArchiveReclaim(takesOver: true, acceptsLoss: false, $0) }
         pair.saw(.drill(.archiveReclaimed))
+    }
+
+    /// The size of a partition in the archive.
+    func uploadedBytes(of partition: PairedPartition) -> Int64 {
+        let replicas = (admin.image.topics[partition.topic]?.partitions ?? []).flatMap { world.replicas(of: $0.group) }
+        return replicas.compactMap { $0.archiveReport?.bytes }.max() ?? 0
     }
 
     private var nodes: [Node] { world.nodes.compactMap { $0.alive?.node } }
@@ -139,24 +146,10 @@ extension ArchiveCommands: RestoreCluster {
 
     // MARK: - Offsets
 
-    func committedOffsets(of group: String) throws -> [String: [Int32: Int64]] {
-        let request = OffsetFetchRequest.with { ($0.groupId, $0.topics) = (group, nil) }
-        var offsets: [String: [Int32: Int64]] = [:]
-        for topic in try admin.send(request, version: 7, toCoordinatorOf: group, until: { $0.errorCode.isNone }).topics {
-            for partition in topic.partitions { offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset }
-        }
-        return offsets
-    }
+    func committedOffsets(of group: String) throws -> [String: [Int32: Int64]] { try admin.committedOffsets(of: group) }
 
     func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, as restore: PendingRestore?) throws {
-        var request = OffsetCommitRequest.with { ($0.groupId, $0.memberId) = (group, restore?.memberID ?? "") }
-        for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
-            var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
-            topic.name = name
-            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.committedOffset) = (entry.partition, entry.offset) } }
-            request.topics.append(topic)
-        }
-        try admin.send(request, version: 9, toCoordinatorOf: group) { $0.topics.flatMap(\.partitions).allSatisfy(\.errorCode.isNone) }
+        try admin.commit(offsets, of: group, memberID: restore?.memberID ?? "")
     }
 
     func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]] {
@@ -176,7 +169,10 @@ extension ArchiveCommands: RestoreCluster {
         for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
             var topic = AlterShareGroupOffsetsRequest.Topic()
             topic.topic = name
-            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.startOffset) = (entry.partition, entry.offset) } }
+            topic.partitions = entries.map { entry in
+                .with { ($0.partitionIndex, $0.startOffset, $0.deliveryState) = (entry.partition, entry.offset, entry.deliveryState) }
+            }
+            if entries.contains(where: { $0.deliveryState.readableBytes > 0 }) { pair.saw(.drill(.deliveryStateRestored)) }
             request.topics.append(topic)
         }
         try admin.send(request, version: 0, toCoordinatorOf: group) {

@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import KafkaMessages
 import KafkaRecords
 import Node
 import Raft
@@ -39,17 +38,17 @@ struct DiskLoss {
         try awaitRepair()
     }
 
-    func loseOnlyReplica() throws(SimulationFailure) { try loseDisks(of: [holderOfMail()]) }
+    func loseOnlyReplica() throws(SimulationFailure) -> DrillRecovery { try loseDisks(of: [holderOfMail()]) }
 
     /// - Parameter meanwhile: runs while the survivor is cut off from the other nodes.
-    func loseMajority(meanwhile: () throws(SimulationFailure) -> Void) throws(SimulationFailure) {
+    func loseMajority(meanwhile: () throws(SimulationFailure) -> Void) throws(SimulationFailure) -> DrillRecovery {
         let nodes = world.nodes.shuffled(using: &pair.random)
         let (survivor, victims) = (nodes[0].index, Array(nodes[1...]))
         let links = victims.flatMap { [(survivor, $0.index), ($0.index, survivor)] }
         for (from, to) in links { world.network.cut(from: from, to: to) }
         try meanwhile()
         for (from, to) in links { world.network.mend(from: from, to: to) }
-        try loseDisks(of: victims)
+        return try loseDisks(of: victims)
     }
 
     func awaitRepair() throws(SimulationFailure) { try pair.wait(atMost: Self.repairTimeMax) { damage } }
@@ -66,7 +65,7 @@ struct DiskLoss {
         world.freeze(node.index, for: Self.frameLife)
     }
 
-    private func loseDisks(of victims: [SimulatedNode]) throws(SimulationFailure) {
+    private func loseDisks(of victims: [SimulatedNode]) throws(SimulationFailure) -> DrillRecovery {
         admin.cluster.stopObserving()
         for node in victims {
             pair.note("node \(node.index) loses its disk")
@@ -74,21 +73,26 @@ struct DiskLoss {
             node.replaceDisk(seed: pair.random.next(), directory: pair.random.next(), faults: DiskFaults())
         }
         ledger.beginEra()
+        var lostTopics: [String] = []
         for partition in DrillNames.partitions {
             if let records = try survivingRecords(of: partition.topic) {
                 ledger.keep(records, of: partition)
             } else {
                 ledger.acceptLossOfRecords(in: [partition])
+                lostTopics.append(partition.topic)
             }
         }
         // One lost disk leaves the registry its majority.
         if victims.count > 1 { ledger.acceptLossOfSchemas(except: try survivingRecords(of: RegistryTopic.name) ?? []) }
         guard let survivor = world.nodes.first(where: { $0.alive != nil }) else { violated("one node keeps its disk") }
+        var recovery = DrillRecovery(admin, lostTopics: lostTopics)
         try pair.wait(atMost: Self.repairTimeMax, every: .milliseconds(300)) { () throws(SimulationFailure) in
             guard let damage else { return nil }
-            try requestUncleanElections(from: survivor)
+            try recovery.requestElections(from: survivor)
             return "the recovery does not finish: \(damage)"
         }
+        try recovery.checkConsent()
+        return recovery
     }
 
     /// The committed records on the disks of the running nodes; nil if they have no replica of the topic.
@@ -96,17 +100,6 @@ struct DiskLoss {
         let replicas = (admin.image.topics[topic]?.partitions ?? []).flatMap { world.replicas(of: $0.group) }
         guard let longest = replicas.max(by: { $0.highWatermark < $1.highWatermark }) else { return nil }
         return try LoggedBatch.read(longest, from: longest.inspector.localStart).flatMap(\.records)
-    }
-
-    /// Sends the requests of `martlet cluster recover --execute`, in its order.
-    private func requestUncleanElections(from node: SimulatedNode) throws(SimulationFailure) {
-        for name in ["__cluster_metadata", "__transaction_state", "__consumer_offsets", nil] {
-            var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 500) }
-            request.topicPartitions = name.map { name in [.with { $0.topic = name }] }
-            // The caller repeats this until the cluster is healthy, whatever the response says.
-            _ = try MirrorAdministrator(of: admin.cluster, pair).send(request, to: node.configuration.id.rawValue, timeout: .seconds(5))
-            guard node.alive?.node.gateway.leaders.leader(of: .metadata) != nil else { return }
-        }
     }
 
     /// Why the cluster is not fully replicated on its current disks; nil if it is.

@@ -46,12 +46,17 @@ final class Drill {
     private let pair: ClusterPair
     private let ledger = DrillLedger()
     private let producers: [Deployment]
+    /// The consumer group.
+    private let readers: [Deployment]
+    /// The members of both groups.
     private let consumers: [Deployment]
+    /// The size of `orders` in the archive after the last flush.
+    private var flushedBytes: Int64 = 0
 
     init(_ pair: ClusterPair) {
         self.pair = pair
         producers = DrillNames.partitions.map { [ledger] in Deployment(DrillProducer(to: $0, ledger, pair), pair) }
-        let readers = DrillNames.partitions.map { [ledger] in Deployment(DrillConsumer(of: $0, ledger, pair), pair) }
+        readers = DrillNames.partitions.map { [ledger] in Deployment(DrillConsumer(of: $0, ledger, pair), pair) }
         consumers = readers + [Deployment(DrillWorker(ledger, pair), pair)]
     }
 
@@ -62,6 +67,7 @@ final class Drill {
         try setUp()
         for disaster in disasters {
             try ArchiveCommands(source).catchUp()
+            flushedBytes = ArchiveCommands(source).uploadedBytes(of: DrillNames.orders)
             try apply(.restart(pair.source), to: producers)
             try work()
             pair.note("disaster: \(disaster)")
@@ -150,15 +156,26 @@ final class Drill {
         try disks.awaitRepair()
         switch disaster {
         case .rollback: try disks.rollBackNode()
-        case .lostReplica: try disks.loseOnlyReplica()
-        case .lostMajority:
-            try disks.loseMajority { () throws(SimulationFailure) in
-                // The survivor misses a schema and records, which the groups and the standby get.
-                try awaitRecords(2 * DrillProducer.recordsPerSchema, of: [producers[0]])
-            }
+        case .lostReplica: try recover { () throws(SimulationFailure) in try disks.loseOnlyReplica() }
+        case .lostMajority: try recover { () throws(SimulationFailure) in try disks.loseMajority(meanwhile: outrunSurvivor) }
         case .restore: try restore([])
         case .namedRestore: try restore(DrillNames.partitions.map(\.topic))
         }
+    }
+
+    /// The survivor misses a schema and records, which the groups and the standby get.
+    private func outrunSurvivor() throws(SimulationFailure) { try awaitRecords(2 * DrillProducer.recordsPerSchema, of: [producers[0]]) }
+
+    /// In every second hundred of seeds the consumer group is stopped meanwhile, and has only its committed offsets to go by.
+    private func recover(from loss: () throws(SimulationFailure) -> DrillRecovery) throws(SimulationFailure) {
+        let stopsReaders = !(pair.profile.seed / 100).isMultiple(of: 2)
+        if stopsReaders { try apply(.stop, to: readers) }
+        let recovery = try loss()
+        guard stopsReaders else { return }
+        // New records take the lost offsets.
+        try awaitRecords(1, of: producers)
+        try recovery.lowerOffsets()
+        try apply(.restart(pair.source), to: readers)
     }
 
     private func loseSource() throws(SimulationFailure) {
@@ -171,6 +188,10 @@ final class Drill {
 
     /// The operator accepts no loss beyond what was not uploaded, so every restored record must have its schema.
     private func restore(_ topics: [String]) throws(SimulationFailure) {
+        // The worst moment is just after the upload of a record with a new schema.
+        try pair.wait(atMost: ArchiveCommands.uploadTimeMax) {
+            ArchiveCommands(source).uploadedBytes(of: DrillNames.orders) > flushedBytes ? nil : "no new record is uploaded"
+        }
         try loseSource()
         pair.replaceSource()
         // The record of commits would begin without the archived records.

@@ -1,3 +1,4 @@
+import ArchiveFormat
 import ClusterMetadata
 import Environment
 import KafkaMessages
@@ -93,6 +94,28 @@ struct DrillAdmin {
             return "\(partition) on the \(cluster) cannot be read at offset \(offset): \(client.lastError)"
         }
         return records
+    }
+
+    // MARK: - Offsets
+
+    func committedOffsets(of group: String) throws(SimulationFailure) -> [String: [Int32: Int64]] {
+        let request = OffsetFetchRequest.with { ($0.groupId, $0.topics) = (group, nil) }
+        var offsets: [String: [Int32: Int64]] = [:]
+        for topic in try send(request, version: 7, toCoordinatorOf: group, until: { $0.errorCode.isNone }).topics {
+            for partition in topic.partitions { offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset }
+        }
+        return offsets
+    }
+
+    func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, memberID: String = "") throws(SimulationFailure) {
+        var request = OffsetCommitRequest.with { ($0.groupId, $0.memberId) = (group, memberID) }
+        for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
+            var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
+            topic.name = name
+            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.committedOffset) = (entry.partition, entry.offset) } }
+            request.topics.append(topic)
+        }
+        try send(request, version: 9, toCoordinatorOf: group) { $0.topics.flatMap(\.partitions).allSatisfy(\.errorCode.isNone) }
     }
 
     // MARK: - Schemas

@@ -15,6 +15,12 @@ package enum DrillCoverage: CaseIterable, Sendable {
     case recordOfRecentSchemaRestored
     /// A consumer found that records which it had read were gone, and went back.
     case consumerWentBack
+    /// A partition without a replica stayed offline until the operator had accepted its loss.
+    case emptyRestartRefused
+    /// A recovery lowered the offset of a group that had stopped.
+    case offsetLowered
+    /// A restore returned more of a share group's state than its start offset.
+    case deliveryStateRestored
     /// The standby had records that the source had lost, and added no later ones to them.
     case standbyStoppedAtLoss
     /// A recovery lost archived data, and the operator reclaimed the archive.
