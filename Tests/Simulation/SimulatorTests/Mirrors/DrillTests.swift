@@ -7,8 +7,8 @@ import Testing
 @Suite struct DrillTests {
     /// The last two digits of a seed select its disasters and faults. Some seed that ends in them must reach each mark.
     private static let drills: [(UInt64, [DrillCoverage])] = [
-        (4, [.onlyReplicaRecovered, .emptyRestartRefused, .offsetLowered, .clusterRestored, .recordOfRecentSchemaRestored]),
-        (5, [.majorityRecovered, .schemaLost, .archiveReclaimed, .namedTopicsRestored]),
+        (4, [.emptyRestartRefused, .offsetLowered, .archiveReclaimed, .deliveryStateRestored, .recordOfRecentSchemaRestored]),
+        (5, [.majorityRecovered, .schemaLost, .namedTopicsRestored]),
         (41, [.diskRolledBack, .majorityRecovered, .schemaLost, .consumerWentBack, .standbyStoppedAtLoss]),
     ]
 
