@@ -1,6 +1,7 @@
 """Libraries that rejoin when they lose their coordinator: restarts and a crash start no rebalance, move no partition and repeat no committed record."""
 
 import contextlib
+import os
 import time
 from collections.abc import Callable, Iterator
 
@@ -14,14 +15,15 @@ from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=45)
 
-LIBRARIES = ["sarama", "kafka-go"]
+LIBRARIES = ["sarama", "kafka-go", "aiokafka", *(["kafkajs"] if os.environ.get("MARTLET_KAFKAJS") else [])]
 HEARTBEAT_MS = 300
 
 
 class SlowLoad(ConfluentLoad):
-    """kafka-go commits each record."""
+    """kafka-go commits each record, and KafkaJS has no LZ4."""
 
     rate = 10
+    compression = "none"
 
 
 class Application:
@@ -97,11 +99,13 @@ def test_a_rolling_restart_and_a_killed_coordinator_start_no_rebalance(new_clust
                 assert node.stop() == 0
                 wait_for_commits(applications)
                 restart(cluster, node, coordinator, group)
-        with step(applications, "the coordinator is killed", may_rejoin=True):
+        # KafkaJS restarts as a new member if its coordinator's node stays down.
+        surviving = [application for application in applications if application.group.library != "kafkajs"]
+        with step(surviving, "the coordinator is killed", may_rejoin=True):
             coordinator.kill()
             # Sarama's commits can reach the new coordinator before its heartbeat fails. The rejoin that follows belongs to this step.
             time.sleep(8 * HEARTBEAT_MS / 1000)
-        with step(applications, "the coordinator returns", may_rejoin=False):
+        with step(surviving, "the coordinator returns", may_rejoin=False):
             restart(cluster, coordinator, coordinator, group)
         for application in applications:
             application.load.finish(DEADLINE)

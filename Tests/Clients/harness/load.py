@@ -90,6 +90,8 @@ class Load(abc.ABC):
 
 
 class ConfluentLoad(Load):
+    compression = "lz4"
+
     def work(self):
         producer = Producer(
             {
@@ -98,7 +100,7 @@ class ConfluentLoad(Load):
                 "linger.ms": 2,
                 "message.timeout.ms": PATIENCE * 1000,
                 "reconnect.backoff.max.ms": 500,
-                "compression.type": "lz4",
+                "compression.type": self.compression,
                 "log_level": 0,
                 **(librdkafka(self.certificates, "client") if self.certificates else {}),
             }

@@ -33,6 +33,8 @@ def command(library: str, kind: str = "member") -> list[str]:
         return [sys.executable, "-m", f"{PACKAGES[kind]}.{MODULES[library]}"]
     if library in jvm.RELEASES:
         return jvm.command(library, kind)
+    if library == "kafkajs":
+        return ["node", str(HERE / "members" / "kafkajs.js")]
     return [program("sarama-client" if library == "sarama" else "kafkago-client"), kind]
 
 
