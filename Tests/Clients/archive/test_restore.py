@@ -71,7 +71,7 @@ def test_an_exactly_once_application_and_a_queue_continue_after_a_restore(new_cl
     jobs = Jobs(node)
     jobs.create()
     ids = [jobs.submit(range(10), "first")]
-    assert jobs.work(9, {0: AcknowledgeType.RELEASE, 1: AcknowledgeType.REJECT}) == set(range(10))
+    jobs.work(set(range(10)), {0: AcknowledgeType.RELEASE, 1: AcknowledgeType.REJECT})
     until("only the released job is unfinished", lambda: queue_lag(node) == 1, pause=0.2)
     flush(node)
     # These jobs fill objects after the recovery point, but their schema does not.
@@ -99,7 +99,7 @@ def test_an_exactly_once_application_and_a_queue_continue_after_a_restore(new_cl
     assert jobs.numbers(DEAD_LETTERS) == [1]
     ids.append(jobs.submit(range(20, 22), "third"))
     assert len(set(ids)) == 3
-    assert jobs.work(21, {20: AcknowledgeType.REJECT}) == {0, *restored[10:], 20, 21}
+    jobs.work({0, *restored[10:], 20, 21}, {20: AcknowledgeType.REJECT})
     until("all jobs are finished", lambda: queue_lag(node) == 0, pause=0.2)
 
     process(node, 200)
@@ -117,7 +117,7 @@ def test_an_exactly_once_application_and_a_queue_continue_after_a_restore(new_cl
     assert committed(third, "app", "in") == 200 and [value.strip() for value in values(third, "audit")] == inputs
     jobs = Jobs(third)
     assert jobs.submit(range(22, 23), "fourth") not in ids
-    assert jobs.work(22) == {22}
+    jobs.work({22})
     assert jobs.numbers() == [*restored, 20, 21, 22] and jobs.numbers(DEAD_LETTERS) == [1, 20]
 
 

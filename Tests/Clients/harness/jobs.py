@@ -41,8 +41,8 @@ class Jobs:
         """Decodes all records of a topic."""
         return [self.deserialize(value, CONTEXT)["number"] for value in values(self.node, topic)]
 
-    def work(self, last: int, verdicts: dict[int, AcknowledgeType] | None = None) -> set[int]:
-        """Runs a worker until it has got the job `last`, and returns the jobs that it has got. It accepts those without a verdict."""
+    def work(self, expected: set[int], verdicts: dict[int, AcknowledgeType] | None = None) -> None:
+        """Runs a worker, which must get exactly these jobs, and accepts those without a verdict. Local jobs can overtake archived ones."""
         got: set[int] = set()
         with ShareConsumer({"bootstrap.servers": self.node.address, "group.id": QUEUE, "share.acknowledgement.mode": "explicit"}) as worker:
             worker.subscribe([QUEUE])
@@ -52,8 +52,8 @@ class Jobs:
                     number = self.deserialize(message.value(), CONTEXT)["number"]
                     got.add(number)
                     worker.acknowledge(message, (verdicts or {}).get(number, AcknowledgeType.ACCEPT))
-                return last in got
+                return got >= expected
 
-            until(f"job {last} is delivered", poll)
+            until(f"the jobs {sorted(expected)} are delivered", poll)
             assert not any(worker.commit_sync(DEADLINE).values())
-        return got
+        assert got == expected
