@@ -70,5 +70,5 @@ def test_the_shell_completes_commands():
     script = subprocess.run([binary(), "--generate-completion-script", "bash"], capture_output=True, text=True, check=True, timeout=DEADLINE).stdout
     typed = 'COMP_WORDS=(martlet groups desc); COMP_CWORD=2; COMP_LINE="martlet groups desc"; COMP_POINT=${#COMP_LINE}'
     ask = typed + '; _martlet martlet desc groups; echo "${COMPREPLY[@]}"'
-    done = subprocess.run(["bash", "-c", f"{script}\n{ask}"], capture_output=True, text=True, timeout=DEADLINE)
+    done = subprocess.run(["bash"], input=f"{script}\n{ask}", capture_output=True, text=True, timeout=DEADLINE)
     assert done.stdout.split() == ["describe"], done
