@@ -139,6 +139,13 @@ groups:
           summary: "Node {{ $labels.affected_node }} cannot write the dead letters of a share group."
           description: martlet cluster status names the group and the cause.
 
+      - alert: MartletUnfinishedRecordsDeleted
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="unfinished_records_deleted"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} has deleted records that a share group had not finished."
+          description: martlet cluster status names the group and the partition.
+
       - alert: MartletMirrorFailing
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written"}) > 0
         for: 1m
@@ -240,6 +247,7 @@ groups:
             kind!~"erasure_overdue",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead",
             kind!~"dead_letters_stalled",
+            kind!~"unfinished_records_deleted",
             kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written"
           }) > 0
         for: 5m

@@ -142,7 +142,7 @@ extension NodeProblem.Kind {
     /// `errors.deadletterqueue.group.enable=true`, or fix the reported cause. Alert: MartletDeadLettersStalled.
     package static let deadLettersStalled = Self("dead_letters_stalled", .warning, mayStop: .anyNode)
     /// Retention or DeleteRecords has removed records in the last hour that a share group had not finished. Remedy: Add workers or raise
-    /// the topic's retention. If the group is unused, delete it.
+    /// the topic's retention. If the group is unused, delete it. Alert: MartletUnfinishedRecordsDeleted.
     package static let unfinishedRecordsDeleted = Self("unfinished_records_deleted", .warning, mayStop: .anyNode)
     /// The controller cannot reach the source of a link. Remedy: Check the source, or change its address or credentials with `martlet
     /// mirror update`. If it is lost, run `martlet mirror promote --force`. Alert: MartletMirrorFailing.
