@@ -39,7 +39,7 @@ class Proof:
         self.passed = self.failed = 0
 
     def run(self) -> None:
-        for step in (self.install, self.secure, self.register_schema, self.refuse_setting):
+        for step in (self.install, self.secure, self.register_schema, self.refuse_setting, self.ignore_application):
             self.check(step)
         with contextlib.closing(Clients(self.release, "app-load", self.config)) as clients:
             clients.report()
@@ -125,6 +125,20 @@ class Proof:
         """A misspelt setting is refused before any pod is replaced"""
         self.require_refusal("num.partitons is not a known setting", config={"num.partitons": 6})
 
+    def ignore_application(self) -> None:
+        """The hook that checks the cluster's health lets an upgrade pass while a queue has lost its dead-letter topic"""
+        release = self.release
+        release.martlet("topics", "create", "mail", "--partitions", "1")
+        release.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail", "--config", "share.auto.offset.reset=earliest")
+        release.martlet("topics", "delete", "dlq.mail")
+        release.martlet("produce", "mail", stdin="job\n")
+        release.martlet("consume", "mail", "--share-group", "mailers", "--acknowledge", "reject")
+        until("the problem is reported", lambda: "dead_letters_stalled" in release.martlet("cluster", "status"))
+        release.apply()
+        events = release.get("events", "--field-selector", f"involvedObject.name={release.name}-check-health,reason=Completed")
+        require(events["items"], "the hook did not run")
+        release.martlet("topics", "create", "dlq.mail")
+
     def restart(self) -> None:
         """kubectl rollout restart"""
         before = self.pod_ids()
@@ -199,7 +213,7 @@ class Proof:
 
     def roll_back(self) -> None:
         """helm rollback brings the decommissioned node back"""
-        self.release.helm("rollback", "5", "--wait")  # The revision of grow.
+        self.release.helm("rollback", "6", "--wait")  # The revision of grow.
         self.release.values["replicas"] = 4
         self.require_fourth_node()
 
