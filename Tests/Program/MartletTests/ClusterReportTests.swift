@@ -132,7 +132,8 @@ struct ClusterReportTests {
         let report = ClusterReport(survey)
         #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
         #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
-        #expect(report.nodesThatMayStop.isEmpty && report.refusal(toStop: 1) != nil)
+        #expect(report.nodesThatMayStop.isEmpty && report.refusal(toStop: 1) == .incompleteReport)
+        #expect(report.refusal(toStop: 7) == .incompleteReport)
         #expect(report.lines.last == "all is well as far as could be checked")
         survey.responses = [1: response(of: 1), 2: response(of: 2)]
         #expect(ClusterReport(survey).isComplete)
@@ -144,7 +145,9 @@ struct ClusterReportTests {
         survey.responses[2] = response(of: 2) { $0.problems = [problem] }
         #expect(ClusterReport(survey).reasonsNotToStop(1) == ["node 2: full"])
         #expect(ClusterReport(survey).reasonsNotToStop(2).isEmpty)
-        #expect(ClusterReport(survey).refusal(toStop: 2)?.contains("fewer than three nodes") == true)
+        #expect(ClusterReport(survey).refusal(toStop: 2)?.description.contains("fewer than three nodes") == true)
+        #expect(ClusterReport(survey).refusal(toStop: 1)?.description == "do not stop node 1: node 2: full")
+        #expect(ClusterReport(survey).refusal(toStop: 7) == .unlisted(node: 7))
         #expect(ClusterReport(survey).lines.contains("no node may be stopped now"))
     }
 

@@ -251,20 +251,14 @@ extension ClusterReport {
 extension ClusterReport {
     /// Why the node must not be stopped now; nil if it may.
     /// - Parameter node: nil asks for every node.
-    package func refusal(toStop node: Int32?) -> String? {
-        guard isComplete else { return "cannot tell whether a node may be stopped: not all nodes' problems were checked" }
+    package func refusal(toStop node: Int32?) -> StopRefusal? {
+        guard isComplete else { return .incompleteReport }
         let listed = nodes.map(\.id)
-        if let node, let refusal = refusal(ofUnlisted: node) { return refusal }
+        if let node, !listed.contains(node) { return .unlisted(node: node) }
         for id in listed where node == nil || id == node {
-            // The Helm chart's check-health.sh matches the first words.
-            if let reason = reasonsNotToStop(id).first { return "do not stop node \(id): \(reason)" }
+            if let reason = reasonsNotToStop(id).first { return .problem(node: id, text: reason) }
         }
-        return listed.count < 3 ? "the cluster has fewer than three nodes, so stopping one causes an outage" : nil
-    }
-
-    /// Nil if the node is listed, or if the list may be incomplete.
-    package func refusal(ofUnlisted node: Int32) -> String? {
-        isComplete && !nodes.contains { $0.id == node } ? "the cluster does not list node \(node)" : nil
+        return listed.count < 3 ? .tooFewNodes : nil
     }
 
     /// The problems that make it unsafe to stop the node.

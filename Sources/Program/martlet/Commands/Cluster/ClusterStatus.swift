@@ -42,20 +42,18 @@ struct ClusterStatus: AsyncParsableCommand {
 
     func run() async throws {
         let report = try await cluster.withClient { client in try await Self.report(of: client) }
-        if let node = mayStop?.id, let refusal = report.refusal(ofUnlisted: node) {
-            Console.note(refusal)
+        let refusal = mayStop.flatMap { report.refusal(toStop: $0.id) }
+        switch (refusal, output) {
+        // "all is well" would read as a verdict on that node.
+        case (.unlisted?, _): break
+        case (_, .json): try Console.json(report)
+        case (_, .table): for line in report.lines { Console.line(line) }
+        }
+        if let refusal {
+            Console.note(refusal.description)
             throw ExitCode(1)
         }
-        switch output {
-        case .json: try Console.json(report)
-        case .table: for line in report.lines { Console.line(line) }
-        }
-        if let mayStop {
-            guard let refusal = report.refusal(toStop: mayStop.id) else { return }
-            Console.note(refusal)
-            throw ExitCode(1)
-        }
-        if !report.hasOnlyWarnings { throw ExitCode(1) }
+        if mayStop == nil, !report.hasOnlyWarnings { throw ExitCode(1) }
     }
 
     private static func report(of client: KafkaClient) async throws -> ClusterReport {

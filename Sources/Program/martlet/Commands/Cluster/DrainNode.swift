@@ -55,7 +55,7 @@ struct DrainNode: AsyncParsableCommand {
                 Console.note("\(alone) partitions have no other replica: they stay on this node and are unavailable while it is down")
             }
             let refusal = try await client.report().refusal(toStop: node)
-            if let refusal { Console.note(refusal) }
+            if let refusal { Console.note(refusal.description) }
             let advice = refusal == nil ? "you can stop it now" : "check `martlet cluster status --may-stop \(node)` before you stop it"
             try NodeChange(node: node, state: "drained").report(output, "node \(node) is drained; \(advice)")
         }
