@@ -235,8 +235,11 @@ package struct Server {
     private func returnMemory(of node: Node) async {
         var memory = MemoryReturn()
         while !Task.isCancelled {
-            if memory.isDue(using: node.gateway.health.memory.shares.reduce(0) { $0 + $1.bytes }) { MemoryTuning.giveBack() }
-            await pause(.seconds(5))
+            if memory.isDue(using: node.gateway.health.memory.shares.reduce(0) { $0 + $1.bytes }, process: .current()) {
+                MemoryTuning.giveBack()
+                memory.noteReturn(process: .current())
+            }
+            await pause(MemoryReturn.interval)
         }
     }
 

@@ -59,7 +59,8 @@ package struct ContainerLimits: Hashable, Sendable {
         return line?.split(separator: " ").dropFirst().first.flatMap { Int($0) }.map { $0 * 1024 }
     }
 
-    private static func read(_ path: String) -> String? {
+    /// The text of a file in `/proc` or `/sys`; nil if it does not exist.
+    static func read(_ path: String) -> String? {
         guard let file = fopen(path, "re") else { return nil }
         defer { fclose(file) }
         var text: [UInt8] = []
