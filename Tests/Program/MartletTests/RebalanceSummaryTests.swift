@@ -97,6 +97,14 @@ struct RebalanceSummaryTests {
         #expect(RebalanceSummary.advice(for: [join, leave, join, leave, join]).count == 1)
     }
 
+    @Test func membersThatAFailoverHasCostGetNoAdvice() {
+        var lost = rebalance([4])
+        lost.causes[0].detail = "none had arrived since the coordinator's failover"
+        let (join, expiry) = (RebalanceSummary(rebalance([1])), RebalanceSummary(lost))
+        #expect(expiry.causes[0].words.hasSuffix("its session timeout: none had arrived since the coordinator's failover"))
+        #expect(RebalanceSummary.advice(for: [join, join, join, expiry, expiry, expiry, join, join, join]).isEmpty)
+    }
+
     @Test func durationsAreShownInAReadableUnit() {
         #expect(
             [0, 999, 1000, 45_999, 599_999, 600_000].map { RebalanceSummary.span($0) } == [

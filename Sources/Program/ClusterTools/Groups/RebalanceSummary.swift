@@ -15,6 +15,9 @@ package struct RebalanceSummary: Encodable, Equatable {
         var milliseconds: Int64?
         /// The cause as a clause, for text output.
         var words: String
+
+        /// Whether a member's session expired because it did not find its new coordinator. No advice applies to that.
+        var followsFailover: Bool { kind == "sessionExpired" && reason != nil }
     }
 
     /// The group's protocol at the time: `classic` or `consumer`.
@@ -112,7 +115,9 @@ package struct RebalanceSummary: Encodable, Equatable {
     package static func advice(for stories: [RebalanceSummary]) -> [String] {
         var counts: [String: Int] = [:]
         // Joins and leaves have the same advice, so they count together.
-        for kind in stories.compactMap(\.causes.first?.kind) { counts[kind == "memberLeft" ? "memberJoined" : kind, default: 0] += 1 }
+        for cause in stories.compactMap(\.causes.first) where !cause.followsFailover {
+            counts[cause.kind == "memberLeft" ? "memberJoined" : cause.kind, default: 0] += 1
+        }
         // A group that starts, grows or shuts down has joins or leaves, but no churn.
         if replacements(in: stories) < 2 { counts["memberJoined"] = nil }
         return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.filter { $0.value >= 3 }.compactMap { kind, count in
@@ -124,7 +129,7 @@ package struct RebalanceSummary: Encodable, Equatable {
     private static func replacements(in stories: [RebalanceSummary]) -> Int {
         let departures: Set = ["memberLeft", "sessionExpired", "disconnected", "notRejoined", "notSynced", "notRevoked"]
         var (gone, replaced) = (0, 0)
-        for cause in stories.flatMap(\.causes) {
+        for cause in stories.flatMap(\.causes) where !cause.followsFailover {
             if departures.contains(cause.kind) { gone += 1 }
             if cause.kind == "memberJoined", replaced < gone { replaced += 1 }
         }
@@ -159,7 +164,7 @@ extension RebalanceSummary.Cause {
             case 1: ("memberJoined", "\(who) joined\(reason)")
             case 2: ("memberLeft", "\(who) left\(reason)")
             case 3: ("memberRemoved", "another client removed \(who)\(reason)")
-            case 4: ("sessionExpired", "\(who) sent no heartbeat for \(span), its session timeout")
+            case 4: ("sessionExpired", "\(who) sent no heartbeat for \(span), its session timeout\(reason)")
             case 5: ("disconnected", "\(who) closed its connection without leaving, and did not come back within \(span)")
             case 6: ("notRejoined", "\(who) did not rejoin within \(span)")
             case 7: ("notSynced", "\(who) joined, but did not request its assignment within the rebalance timeout")

@@ -128,6 +128,19 @@ import Testing
         #expect(rejoinKeepsGeneration() == isLost)
     }
 
+    @Test(arguments: [false, true]) func anExpiredSessionSaysWhetherItsMemberHadFollowedTheFailover(hasFollowed: Bool) throws {
+        try formGroup()
+        coordinator.changeLeader()
+        if hasFollowed { #expect(follower.beat() == ErrorCode.none) }
+        coordinator.advance(.seconds(20))
+        #expect(leader.beat() == ErrorCode.none)
+        coordinator.advance(.seconds(15))
+        try #require(leader.enter(leader.sendJoin()) && leader.generation == 2)
+        let cause = try #require(coordinator.group("g")?.history.last?.causes.first)
+        #expect(cause.kind == .sessionExpired && cause.member == follower.id)
+        #expect(cause.detail == (hasFollowed ? "" : "none had arrived since the coordinator's failover"))
+    }
+
     @Test func aLeaderMayRepeatItsRejoin() throws {
         try formGroup()
         coordinator.changeLeader()

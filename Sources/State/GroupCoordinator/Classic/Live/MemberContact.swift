@@ -17,6 +17,9 @@ struct MemberContact {
     /// The member leads the group and has rejoined the current generation, so its SyncGroup has an assignment to compare.
     var isReassigning = false
 
+    /// False from a failover until the member's next JoinGroup, SyncGroup or Heartbeat request.
+    var hasFoundCoordinator: Bool { if case .formerCoordinator = path { false } else { true } }
+
     mutating func noteCoordinatorChange() { path = .formerCoordinator }
 
     /// Notes a JoinGroup, SyncGroup or Heartbeat request.

@@ -47,7 +47,8 @@ package final class MemberLiveness {
             table.deadlines.armSession(of: member, in: group)
             return
         }
-        let cause = RebalanceCause(.sessionExpired, of: member, milliseconds: (now - member.lastSeen).milliseconds)
+        let reason = member.contact.hasFoundCoordinator ? nil : "none had arrived since the coordinator's failover"
+        let cause = RebalanceCause(.sessionExpired, of: member, reason: reason, milliseconds: (now - member.lastSeen).milliseconds)
         rebalancer.remove([(member, cause)], from: group, answering: .unknownMemberId, &decision)
     }
 

@@ -39,7 +39,8 @@ package struct RebalanceCause: Equatable, Sendable {
         case memberLeft = 2
         /// LeaveGroup by a client with another connection and another client id.
         case memberRemoved = 3
-        /// The session timed out. `milliseconds` is the time since the member was last seen.
+        /// The session timed out. `milliseconds` is the time since the member was last seen. `detail` is set only if the member did
+        /// not follow a failover of its coordinator.
         case sessionExpired = 4
         /// The client closed the connection without a LeaveGroup. `milliseconds` is the time since the close.
         case disconnected = 5
