@@ -235,8 +235,8 @@ package struct Dispatcher {
 
     /// How many more records a fetch may acquire, even to complete a batch. A worker with a strict limit has chosen its own pace.
     private func room(for holder: LockHolder, _ allowance: FetchAllowance) -> Int64 {
-        let wanted = allowance.isStrict ? allowance.records : paces.limit(of: holder.session) - allowance.acquiredCount
-        return min(freeLocks(for: holder), Int64(wanted))
+        let paced = paces.limit(of: holder.session, trusted: allowance.trustedRecords) - allowance.acquiredCount
+        return min(freeLocks(for: holder), Int64(allowance.isStrict ? allowance.records : paced))
     }
 
     /// Locks the ready records of one batch.

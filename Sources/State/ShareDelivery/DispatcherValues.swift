@@ -60,6 +60,8 @@ package struct FetchAllowance: Sendable {
     package var isStrict: Bool
     /// The size from which an acquired range is not extended by a further batch.
     package var rangeSize: Int
+    /// How many records the worker may get before ``WorkerPaces`` knows its speed.
+    package var trustedRecords = 0
     /// The first batch is sent even if it exceeds `bytes`.
     package var hasAcquired: Bool { acquiredCount > 0 }
     private(set) var acquiredCount = 0

@@ -17,6 +17,8 @@ struct WorkerPaces {
         var floor = WorkerPaces.firstLimitMin
         /// A lock has expired, and the measurement goes on until the worker acknowledges.
         var isLate = false
+        /// Whether the worker has acknowledged a record, or let a lock expire.
+        var isKnown = false
     }
 
     private static let firstLimitMin = 32
@@ -31,7 +33,11 @@ struct WorkerPaces {
     var byteCount: Int { paces.count * 96 }
 
     /// How many records one fetch may acquire.
-    func limit(of session: UInt64) -> Int { paces[session]?.limit ?? firstLimit }
+    /// - Parameter trusted: what the worker may get while its speed is unknown.
+    func limit(of session: UInt64, trusted: Int) -> Int {
+        guard let pace = paces[session] else { return max(firstLimit, trusted) }
+        return pace.isKnown ? pace.limit : max(pace.limit, trusted)
+    }
 
     /// Call it when a session that holds no records acquires some.
     mutating func begin(_ session: UInt64, at now: Instant) {
@@ -60,7 +66,7 @@ struct WorkerPaces {
     private static func measure(_ count: Int, in pace: inout Pace, lockDuration: Duration, at now: Instant) {
         let elapsed = max(now - pace.since, .milliseconds(1))
         if elapsed < lockDuration { pace.quickest = min(pace.quickest ?? elapsed, elapsed) }
-        (pace.finished, pace.isLate) = (min(pace.finished + count, unlimited), false)
+        (pace.finished, pace.isLate, pace.isKnown) = (min(pace.finished + count, unlimited), false, true)
         let aim = (min(pace.quickest ?? .zero, lockDuration) + lockDuration) / 2
         let estimate = Double(pace.finished) * (aim / elapsed)
         let ceiling = max(pace.limit, pace.finished * growthMax)
@@ -71,7 +77,7 @@ struct WorkerPaces {
     /// The worker's speed is unknown until it acknowledges, so it gets single records.
     mutating func noteExpiry(of session: UInt64) {
         guard var pace = paces[session] else { return }
-        (pace.limit, pace.previous, pace.floor, pace.isLate) = (1, 1, 1, true)
+        (pace.limit, pace.previous, pace.floor, pace.isLate, pace.isKnown) = (1, 1, 1, true, true)
         paces[session] = pace
     }
 

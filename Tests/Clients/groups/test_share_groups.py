@@ -94,7 +94,8 @@ def test_a_large_batch_is_delivered_in_portions_and_a_busy_key_delays_no_other(m
     until("the other keys are delivered", lambda: len(worker.values) > len(others), pause=0.2)
     worker.close()
     assert sorted(worker.values) == sorted(["retry-0", *others])
-    assert worker.deliveries[0]["polled"] < len(others), "a new worker gets only a part of the batch"
+    if library == "librdkafka":
+        assert worker.deliveries[0]["polled"] < len(others), "a new worker that cannot renew its locks gets only a part of the batch"
 
 
 def test_java_limits_its_polls_renews_a_lock_and_administers_the_group(martlet: Node, start: Start) -> None:

@@ -14,6 +14,7 @@ final class TestQueue {
     var logStart: Int64 = 0
     var window: RecordWindow
     var readsPerFetch = Int.max
+    var trustedRecords = 0
     /// Whether acknowledgements and redrives wait for ``commitPending()``.
     var delaysCommits = false
     private var pending: [[RecordChange]] = []
@@ -99,6 +100,7 @@ final class TestQueue {
             dispatcher.learnKeys(Array(keys[first..<end]), in: part, state, at: time)
         }
         var allowance = FetchAllowance(records: max, bytes: .max, isStrict: isStrict)
+        allowance.trustedRecords = trustedRecords
         let taken = dispatcher.acquire(from: [window], below: .max, for: holder(worker), within: &allowance, state, at: time)
         return taken.ranges.flatMap(\.offsets)
     }

@@ -24,6 +24,12 @@ import Testing
         #expect(try queue.fetch(by: 2, max: 100).count == 100, "a strict limit is the worker's choice")
     }
 
+    @Test func aTrustedWorkerGetsWhatItAsksForUntilItsSpeedIsKnown() throws {
+        queue.trustedRecords = 500
+        #expect(try poll { $0 * 100 } == 500)
+        #expect(try poll { $0 * 100 } == 150)
+    }
+
     @Test func aLateAcknowledgementShowsHowSlowAWorkerIs() throws {
         #expect(try (0..<4).map { _ in try poll { $0 * 4000 } } == [32, 3, 5, 5])
     }

@@ -16,6 +16,8 @@ final class ScriptedWorker {
     private let member: String
     private let topicID: KafkaUUID
     private var epoch: Int32 = -1
+    var version: Int16 = 2
+    var isStrict = true
 
     init(_ cluster: ScriptedCluster, on node: Int = 1) throws {
         (self.cluster, member) = (cluster, "worker-\(cluster.world.clients.count)")
@@ -34,7 +36,7 @@ final class ScriptedWorker {
         epoch += 1
         var request = ShareFetchRequest()
         (request.groupId, request.memberId, request.shareSessionEpoch) = ("workers", member, epoch)
-        (request.maxWaitMs, request.maxRecords, request.shareAcquireMode) = (waitMilliseconds, max, 1)
+        (request.maxWaitMs, request.maxRecords, request.shareAcquireMode) = (waitMilliseconds, max, isStrict ? 1 : 0)
         request.minBytes = minBytes
         request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [ShareFetchRequest.Partition()]) }]
         return send(request)
@@ -61,7 +63,7 @@ final class ScriptedWorker {
 
     private func send<Message: RequestMessage>(_ request: Message) -> ScriptedCluster.Pending<Message.Response> {
         let pending = ScriptedCluster.Pending<Message.Response>()
-        link.ask(request, 2...2, cluster.world) { response, _ in pending.result = response }
+        link.ask(request, version...version, cluster.world) { response, _ in pending.result = response }
         link.flush(cluster.world)
         return pending
     }

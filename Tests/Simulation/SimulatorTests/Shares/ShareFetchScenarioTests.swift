@@ -30,6 +30,18 @@ import Testing
         #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
     }
 
+    @Test(arguments: [(Int16(1), false), (1, true), (2, false), (2, true)])
+    func onlyAWorkerThatCannotRenewItsLocksStartsWithFewRecords(version: Int16, isForwarded: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: isForwarded ? 3 : 1) { $0.hasSingleAddress = isForwarded }
+        try cluster.createQueue(records: 0)
+        let batch = KeyedBatch(changes: (0..<60).map { .init(key: "k", value: "\($0)") }, timestamp: SimulatedClock.epoch)
+        _ = try cluster.append(batch.encoded, on: 1).get()
+        try cluster.run(for: .seconds(1))
+        let worker = try ScriptedWorker(cluster, on: isForwarded ? 2 : 1)
+        (worker.version, worker.isStrict) = (version, false)
+        #expect(try worker.fetch(max: 50).count == (version == 1 ? 32 : 50))
+    }
+
     @Test func theBacklogOfOneKeyCountsTowardsTheMinimumBytes() throws {
         // The key's queue has four records, and the rest are read again.
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 64 }

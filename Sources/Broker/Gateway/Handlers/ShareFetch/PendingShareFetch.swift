@@ -58,9 +58,11 @@ final class PendingShareFetch: LongPoll {
         }
         var bytes = min(Int(max(0, message.maxBytes)), shares.quotas.fetchBytesMax(for: exchange.request))
         if connection.isForwarded { bytes = min(bytes, shares.localNode.limits.forwarding.fetchBytesMax) }
-        let allowance = FetchAllowance(
+        var allowance = FetchAllowance(
             records: Int(message.maxRecords), bytes: connection.coreConnections.responsesAreFull ? 0 : bytes,
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
+        // From version 2 on, a slow worker can renew its locks or set a strict limit, so it starts with what it asks for, as in Kafka.
+        if exchange.request.version >= 2 { allowance.trustedRecords = allowance.records }
         claim = ShareClaim(
             group: exchange.group, holder: exchange.holder, home: (shares.runtime.index, shares.nextFetchNumber()), allowance: allowance)
     }
