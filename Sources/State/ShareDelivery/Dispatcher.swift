@@ -225,7 +225,8 @@ package struct Dispatcher {
                 let batch = window.batches[index]
                 guard !allowance.hasAcquired || batch.bytes.readableBytes <= allowance.bytes else { return taken }
                 next = min(batch.offsets.upperBound, limit)
-                guard lock(run.lowerBound..<next, for: holder, &allowance, &taken, state, at: time) else { return taken }
+                let (part, size) = (run.lowerBound..<next, batch.offsets.length)
+                guard lock(part, of: size, for: holder, &allowance, &taken, state, at: time) else { return taken }
                 allowance.bytes -= batch.bytes.readableBytes
                 taken.batches.append(batch.bytes)
             }
@@ -242,7 +243,7 @@ package struct Dispatcher {
     /// Locks the ready records of one batch.
     /// - Returns: whether it has locked any.
     private mutating func lock(
-        _ batch: Range<Int64>, for holder: LockHolder, _ allowance: inout FetchAllowance, _ taken: inout Acquisition,
+        _ batch: Range<Int64>, of batchSize: Int64, for holder: LockHolder, _ allowance: inout FetchAllowance, _ taken: inout Acquisition,
         _ state: DeliveryState, at time: DeliveryTime
     ) -> Bool {
         var next = batch.lowerBound
@@ -251,7 +252,7 @@ package struct Dispatcher {
             guard let status = stored.value else { violated("a ready record must be unfinished") }
             var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, room(for: holder, allowance))
             let isLast = Int(status.deliveryCount) + 1 >= rules.deliveryCountLimit
-            let portion = isLast ? 1 : portion(of: count, status)
+            let portion = isLast ? 1 : portion(of: min(batchSize, Int64(allowance.records)), status)
             if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
             guard count > 0 else { break }
 
@@ -274,9 +275,11 @@ package struct Dispatcher {
         return next > batch.lowerBound
     }
 
-    /// How many of these records a fetch gets, with no others, because one of them may fail the rest; nil if they are not suspect.
+    /// How many records a fetch gets, with no others, because one of them may fail the rest; nil if they are not suspect. As in Kafka, the
+    /// usual `count` is halved for each delivery from half the limit on.
     private func portion(of count: Int64, _ status: RecordStatus) -> Int64? {
-        status.deliveryCount >= max(2, (rules.deliveryCountLimit + 1) / 2) ? max(1, count / 2) : nil
+        let halvings = Int(status.deliveryCount) + 1 - max(2, (rules.deliveryCountLimit + 1) / 2)
+        return halvings > 0 ? max(1, count >> halvings) : nil
     }
 
     /// Gives the lock a new deadline.

@@ -76,6 +76,13 @@ import Testing
         #expect(queue.description.failed == 1)
     }
 
+    @Test func recordsWithTheSameDeliveryCountComeInEqualPortions() throws {
+        let queue = TestQueue(records: 8, batchSize: 8)
+        for _ in 0..<3 { try queue.acknowledge(queue.fetch(), .release) }
+        #expect(try queue.fetch() == [0, 1, 2, 3])
+        #expect(try queue.fetch() == [4, 5, 6, 7])
+    }
+
     @Test(arguments: [2, 3, 5]) func aWorkerThatReleasesWholePollsLosesOnlyTheBadRecord(limit: Int) throws {
         let queue = TestQueue(records: 40, batchSize: 40) { $0.deliveryCountLimit = limit }
         for _ in 0..<100 {
