@@ -6,14 +6,17 @@ import Testing
 @Suite struct ShareBudgetTests {
     @Test func groupsThatUseTheirSharesLeaveRoomForOthers() {
         let budget = ShareBudget(bytesMax: 256 << 20)
-        let (first, second, bystander) = (Name("first"), Name("second"), Name("bystander"))
+        let charge = { (group: String) in ShareBudget.Charge(for: Name(group), to: budget) }
+        let (first, second, bystander) = (charge("first"), charge("second"), charge("bystander"))
         for group in [first, second] {
-            while budget.allowsGrowth(of: group) { budget.add(1 << 20, for: group) }
+            while group.allowsGrowth { group.set(group.bytes + (1 << 20)) }
         }
-        budget.add(8 << 20, for: bystander)
-        #expect(budget.allowsGrowth(of: bystander))
-        #expect(!budget.isTight && !budget.allowsGrowth(of: first))
-        budget.add(-100 << 20, for: first)
-        #expect(budget.allowsGrowth(of: first))
+        bystander.set(8 << 20)
+        #expect(bystander.allowsGrowth)
+        #expect(!budget.isTight && !first.allowsGrowth)
+        let otherPartition = charge("first")
+        #expect(!otherPartition.allowsGrowth)
+        first.end()
+        #expect(otherPartition.allowsGrowth)
     }
 }

@@ -23,31 +23,33 @@ final class BatchCutter {
 
     private static let keptBytesMax = 4 << 20
     private static let decompressedBytesMax = 16 << 20
+    /// Checking and indexing a smaller batch takes less time than handing it to a worker thread.
+    private static let openedOnCoreBytesMax = 64 << 10
 
     init(runtime: CoreRuntime) { self.runtime = runtime }
 
     func forget() { (opened, byteCount) = ([:], 0) }
 
-    /// - Parameter done: called before this returns, unless a batch must be decompressed, which a worker thread does.
+    /// - Parameter done: called before this returns, unless a large or compressed batch must be opened, which a worker thread does.
     func cut(_ taken: Acquisition, done: @escaping (Acquisition) -> Void) {
         var cut = taken
-        var compressed: [Part] = []
+        var slow: [Part] = []
         for part in Self.parts(of: taken) {
             if let known = opened[part.batch.header] {
                 cut.batches[part.position] = Self.excerpt(part, from: known)
-            } else if part.batch.header.codec == CompressionCodec.none {
+            } else if part.batch.header.codec == CompressionCodec.none, part.batch.bytes.readableBytes <= Self.openedOnCoreBytesMax {
                 let index = Self.open(part.batch)
                 keep(index, of: part.batch)
                 cut.batches[part.position] = Self.excerpt(part, from: index)
             } else {
-                compressed.append(part)
+                slow.append(part)
             }
         }
-        decompress(compressed[...], of: cut, done: done)
+        openOnLane(slow[...], of: cut, done: done)
     }
 
     /// Takes one batch at a time, which limits the memory.
-    private func decompress(_ parts: ArraySlice<Part>, of taken: Acquisition, done: @escaping (Acquisition) -> Void) {
+    private func openOnLane(_ parts: ArraySlice<Part>, of taken: Acquisition, done: @escaping (Acquisition) -> Void) {
         guard let part = parts.first else { return done(taken) }
         runtime.runOnLane(
             work: { _ in Self.open(part.batch) },
@@ -55,7 +57,7 @@ final class BatchCutter {
                 keep(index, of: part.batch)
                 var cut = taken
                 cut.batches[part.position] = Self.excerpt(part, from: index)
-                decompress(parts.dropFirst(), of: cut, done: done)
+                openOnLane(parts.dropFirst(), of: cut, done: done)
             })
     }
 

@@ -3,6 +3,48 @@ import Synchronization
 
 /// The memory of a node's share sessions, and of the delivery state in its replicas. Any thread.
 final class ShareBudget: Sendable {
+    /// What the leader of one partition uses for one group. Only creating and ending it takes a lock. Confined to the partition's core.
+    final class Charge {
+        private(set) var bytes = 0
+
+        private let budget: ShareBudget
+        private let group: Name
+        private let total: GroupTotal
+
+        init(for group: Name, to budget: ShareBudget) {
+            (self.budget, self.group) = (budget, group)
+            total = budget.groups.withLock { groups in
+                let known = groups[group] ?? (total: GroupTotal(), charges: 0)
+                groups[group] = (known.total, known.charges + 1)
+                return known.total
+            }
+        }
+
+        /// Whether the group is below its share, which is twice what is spare. Groups that use their shares therefore leave room for the
+        /// next.
+        var allowsGrowth: Bool { total.bytes.load(ordering: .relaxed) < 2 * budget.spareBytes }
+
+        func set(_ new: Int) {
+            guard new != bytes else { return }
+            budget.add(new - bytes)
+            total.bytes.wrappingAdd(new - bytes, ordering: .relaxed)
+            bytes = new
+        }
+
+        /// Call it once.
+        func end() {
+            set(0)
+            budget.groups.withLock { [group] groups in
+                groups[group]?.charges -= 1
+                if groups[group]?.charges == 0 { groups[group] = nil }
+            }
+        }
+    }
+
+    private final class GroupTotal: Sendable {
+        let bytes = Atomic<Int>(0)
+    }
+
     /// The setting from which the limit follows.
     static let setting = "limits.memory.bytes-max"
 
@@ -10,7 +52,7 @@ final class ShareBudget: Sendable {
     private let used = Atomic<Int>(0)
     private let usedByFollowers = Atomic<Int>(0)
     /// What the partitions that this node leads use for each group.
-    private let usedByGroup = Mutex<[Name: Int]>([:])
+    private let groups = Mutex<[Name: (total: GroupTotal, charges: Int)]>([:])
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
@@ -21,18 +63,6 @@ final class ShareBudget: Sendable {
     var isFull: Bool { used.load(ordering: .relaxed) >= bytesMax }
 
     private var spareBytes: Int { bytesMax / 8 * 7 - bytes }
-
-    /// Whether a group is below its share, which is twice what is spare. Groups that use their shares therefore leave room for the next.
-    func allowsGrowth(of group: Name) -> Bool { usedByGroup.withLock { $0[group] ?? 0 } < 2 * spareBytes }
-
-    func add(_ change: Int, for group: Name) {
-        guard change != 0 else { return }
-        add(change)
-        usedByGroup.withLock {
-            let bytes = $0[group, default: 0] + change
-            $0[group] = bytes == 0 ? nil : bytes
-        }
-    }
 
     func add(_ change: Int) { if change != 0 { used.wrappingAdd(change, ordering: .relaxed) } }
     func addFollowerBytes(_ change: Int) { usedByFollowers.wrappingAdd(change, ordering: .relaxed) }

@@ -21,7 +21,7 @@ struct ShareDeliverySettings: Equatable {
         copiesDeadLetters = ShareDeliveryConfigs.deadLetterCopyEnable.value(in: own)
         deadLetterOwner = DeadLetterOwner(ShareDeliveryConfigs.deadLetterOwner.value(in: own))
         rules.lockDuration = .milliseconds(Self.lockMilliseconds(of: group, in: cluster))
-        rules.deliveryCountLimit = ShareDeliveryConfigs.deliveryCountLimit.value(in: own, broker)
+        rules.deliveryCountLimit = Self.deliveryCountLimit(of: group, in: cluster)
         rules.locksMax = ShareDeliveryConfigs.recordLocksMax.value(in: own, broker)
         rules.allowsRenewal = ShareDeliveryConfigs.renewEnable.value(in: own)
         rules.backoff = ShareDeliveryConfigs.retryBackoff.value(in: own)
@@ -29,6 +29,10 @@ struct ShareDeliverySettings: Equatable {
         rules.ordersByKey = ShareDeliveryConfigs.ordering.value(in: own) == "key"
         rules.readsCommitted = committedOnly
         rules.writesDeadLetters = !deadLetterTopic.isEmpty
+    }
+
+    static func deliveryCountLimit(of group: Name, in cluster: ClusterState) -> Int {
+        ShareDeliveryConfigs.deliveryCountLimit.value(in: cluster.metadata.groupConfigs[group.text] ?? [:], cluster.settings)
     }
 
     static func lockMilliseconds(of group: Name, in cluster: ClusterState) -> Int32 {

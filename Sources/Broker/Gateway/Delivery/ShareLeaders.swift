@@ -136,7 +136,7 @@ package final class ShareLeaders: CorePart {
         return SharePartitionReport(
             group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
             oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
-            deleted: leader.deletions.total, bytes: leader.chargedBytes)
+            deleted: leader.deletions.total, bytes: leader.charge.bytes)
     }
 }
 

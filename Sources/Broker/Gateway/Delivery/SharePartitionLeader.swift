@@ -49,7 +49,7 @@ final class SharePartitionLeader {
     private var isTrimming = false
     private var timer: (id: Timers.ID, at: Instant)?
     private var dataWait: UInt64?
-    private(set) var chargedBytes = 0
+    private(set) lazy var charge = ShareBudget.Charge(for: group, to: host.budget)
     private(set) lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
     private var confirmations: [UInt64: (Bool) -> Void] = [:]
     private var lastConfirmation: UInt64 = 0
@@ -88,7 +88,7 @@ final class SharePartitionLeader {
         isStopped = true
         if let timer { host.runtime.cancelTimer(timer.id) }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
-        host.budget.add(-chargedBytes, for: group)
+        charge.end()
         deadLetters.noteSuccess()
         deletions.endProblem()
         failWaiters(.notLeader)
@@ -196,11 +196,9 @@ final class SharePartitionLeader {
         windows.evict(at: now) {
             keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
         }
-        if !host.budget.allowsGrowth(of: group) { windows.shrink(to: 0) }
+        if !charge.allowsGrowth { windows.shrink(to: 0) }
         if windows.inOrder.isEmpty { cutter.forget() }
-        let bytes = 2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount
-        host.budget.add(bytes - chargedBytes, for: group)
-        chargedBytes = bytes
+        charge.set(2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount)
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
         if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
     }
@@ -326,7 +324,7 @@ final class SharePartitionLeader {
     /// Whether the state may grow. Reports the limit if not.
     func hasRoom() -> Bool {
         let isAtLimit = state.rangeCount >= host.localNode.limits.shares.unfinishedRangesMax
-        guard isAtLimit || state.byteCount > Self.little.bytes && !host.budget.allowsGrowth(of: group) else { return true }
+        guard isAtLimit || state.byteCount > Self.little.bytes && !charge.allowsGrowth else { return true }
         stalls.note(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
         return false
     }
@@ -341,7 +339,7 @@ final class SharePartitionLeader {
         }
         guard readAhead > 0 else { return nil }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
-        let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || host.budget.allowsGrowth(of: group))
+        let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || charge.allowsGrowth)
         let read = KeyRead.next(for: dispatcher, in: min(postponed?.below ?? 0, end)..<end, wanted: readAhead, mayGrow: mayGrow)
         if case .at(let offset) = read { return (offset, true) }
         if read == .stalled { stalls.note(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }

@@ -161,7 +161,7 @@ final class PendingShareFetch: LongPoll {
 
     private func isLastDelivery(_ taken: Acquisition) -> Bool {
         guard taken.recordCount == 1 else { return false }
-        return taken.ranges[0].deliveryCount >= ShareDeliverySettings(of: exchange.group, in: shares.cluster).rules.deliveryCountLimit
+        return taken.ranges[0].deliveryCount >= ShareDeliverySettings.deliveryCountLimit(of: exchange.group, in: shares.cluster)
     }
 
     func receive(_ report: ShareClaim.Report, at position: Int) {
