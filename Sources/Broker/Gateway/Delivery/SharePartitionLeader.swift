@@ -32,6 +32,7 @@ final class SharePartitionLeader {
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private lazy var stalls = ShareStallReporter(self, rejections: host.rejections)
+    private(set) lazy var backlogWatchers = BacklogWatchers(self)
     private var windows = WindowCache()
     private let cutter: BatchCutter
     private var waiters = Deque<Waiter>()
@@ -91,6 +92,7 @@ final class SharePartitionLeader {
         charge.end()
         deadLetters.noteSuccess()
         deletions.endProblem()
+        backlogWatchers.notifyAll()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
@@ -189,6 +191,7 @@ final class SharePartitionLeader {
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
         }
         proposeOwnChanges()
+        backlogWatchers.check()
         if state.archivingCount > 0 { deadLetters.advance() }
 
         let now = host.runtime.now

@@ -42,6 +42,19 @@ import Testing
         #expect(try worker.fetch(max: 50).count == (version == 1 ? 32 : 50))
     }
 
+    @Test(arguments: [false, true]) func anAppendOrAReleaseEndsTheWaitForTheMinimumBytes(isRelease: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 1)
+        let (holder, waiting) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        try #require(try holder.fetch() == [0])
+        let pending = waiting.beginFetch(waitMilliseconds: 30000, minBytes: 2)
+        try cluster.run(for: .milliseconds(100))
+        try #require(pending.result == nil)
+        if isRelease { try holder.acknowledge([0], .release) } else { try cluster.appendRecords(1) }
+        try cluster.run(for: .milliseconds(300))
+        #expect(pending.result?.offsets == [isRelease ? 0 : 1])
+    }
+
     @Test func theBacklogOfOneKeyCountsTowardsTheMinimumBytes() throws {
         // The key's queue has four records, and the rest are read again.
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 64 }

@@ -9,6 +9,11 @@ import Storage
 /// As in Kafka, the backlog is an estimate: the bytes from the next record to deliver to the end of the log. The partitions of each node
 /// are added up separately.
 final class ShareBacklogWait {
+    private struct Backlog: Sendable {
+        var bytes: Int
+        var bounds = BacklogWatchers.Bounds(next: 0, end: 0)
+    }
+
     private let exchange: ShareExchange
     private unowned let shares: ShareRequests
     private let partitions: [SharedPartition]
@@ -17,8 +22,11 @@ final class ShareBacklogWait {
     /// nil once the wait has ended.
     private var done: (() -> Void)?
     private var hasAskedOtherNodes = false
+    /// The next poll; nil during one.
+    private var timer: (id: Timers.ID, at: Instant)?
 
-    private static let pollInterval: Duration = .milliseconds(50)
+    /// Keeps a busy partition from being measured after each append.
+    private static let pollIntervalMin: Duration = .milliseconds(50)
     /// Limits the work of a poll. A partition with a larger backlog satisfies every fetch.
     private static let measuredBytesMax = 1 << 20
 
@@ -45,19 +53,44 @@ final class ShareBacklogWait {
             case .local(let id): local.append(id)
             }
         }
-        let sizes = Collector<Int>(count: local.count) { [weak self, remote] sizes in
+        let backlogs = Collector<Backlog>(count: local.count) { [weak self, local, remote] backlogs in
             guard let self, done != nil else { return }
-            guard sizes.reduce(0, +) < bytesMin else { return end() }
+            guard backlogs.reduce(0, { $0 + $1.bytes }) < bytesMin else { return end() }
             askOtherNodes(remote)
-            _ = shares.runtime.setTimer(at: min(deadline, shares.runtime.now + Self.pollInterval)) { [weak self] in self?.poll() }
+            awaitGrowth(of: backlogs, in: local)
         }
         for (position, id) in local.enumerated() {
             shares.leaders.on(shares.localNode.owner(of: id)) { [group = exchange.group, bytesMin] owner, done in
                 Self.measure(owner[group, id], enough: bytesMin, done: done)
-            } done: { (bytes: Int) in
-                sizes.set(position, bytes)
+            } done: { (backlog: Backlog) in
+                backlogs.set(position, backlog)
             }
         }
+    }
+
+    /// Also polls now and then, because nothing reports that a partition is no longer held or has moved.
+    private func awaitGrowth(of backlogs: [Backlog], in local: [RaftGroupID]) {
+        let earliest = shares.runtime.now + Self.pollIntervalMin
+        schedulePoll(at: shares.runtime.now + BacklogWatchers.waitMax)
+        for (id, backlog) in zip(local, backlogs) {
+            shares.leaders.on(shares.localNode.owner(of: id)) { [group = exchange.group] owner, done in
+                guard let leader = owner[group, id] else { return done(()) }
+                leader.backlogWatchers.add(after: backlog.bounds) { done(()) }
+            } done: { [weak self] (_: Void) in
+                guard let self, let timer, timer.at > max(earliest, shares.runtime.now) else { return }
+                schedulePoll(at: max(earliest, shares.runtime.now))
+            }
+        }
+    }
+
+    private func schedulePoll(at wanted: Instant) {
+        if let timer { shares.runtime.cancelTimer(timer.id) }
+        let time = min(wanted, deadline)
+        let id = shares.runtime.setTimer(at: time) { [weak self] in
+            self?.timer = nil
+            self?.poll()
+        }
+        timer = (id, time)
     }
 
     /// A forwarded fetch for no records responds when that node's own wait ends. The channel's next request ends it too.
@@ -74,16 +107,15 @@ final class ShareBacklogWait {
 
     /// Runs on the partition's core.
     /// - Parameter enough: the result if the fetch should not wait, which includes every error.
-    private static func measure(_ leader: SharePartitionLeader?, enough: Int, done: @escaping (Int) -> Void) {
-        guard let leader else { return done(enough) }
+    private static func measure(_ leader: SharePartitionLeader?, enough: Int, done: @escaping (Backlog) -> Void) {
+        guard let leader else { return done(Backlog(bytes: enough)) }
         leader.prepareToDeliver()
-        let (next, committedOnly) = (leader.dispatcher.nextToDeliver ?? .max, leader.settings.committedOnly)
-        let end = leader.partition.readableEnd(committedOnly: committedOnly)
-        guard next < end else { return done(0) }
-        guard next >= leader.partition.localStart else { return done(enough) }
-        leader.reader.measure(from: next, bytesMax: min(enough, measuredBytesMax), committedOnly: committedOnly) { result in
-            guard case .success(let read) = result, read.end >= end else { return done(enough) }
-            done(read.bytes)
+        let (bounds, committedOnly) = (leader.backlogWatchers.bounds, leader.settings.committedOnly)
+        guard bounds.next < bounds.end else { return done(Backlog(bytes: 0, bounds: bounds)) }
+        guard bounds.next >= leader.partition.localStart else { return done(Backlog(bytes: enough)) }
+        leader.reader.measure(from: bounds.next, bytesMax: min(enough, measuredBytesMax), committedOnly: committedOnly) { result in
+            guard case .success(let read) = result, read.end >= bounds.end else { return done(Backlog(bytes: enough)) }
+            done(Backlog(bytes: read.bytes, bounds: bounds))
         }
     }
 }
