@@ -31,7 +31,7 @@ final class SharePartitionLeader {
 
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
-    private lazy var stalls = ShareStallReporter(self, rejections: host.rejections)
+    private lazy var stalls = ShareStallReporter(self, host: host)
     private(set) lazy var backlogWatchers = BacklogWatchers(self)
     private var windows = WindowCache()
     private let cutter: BatchCutter
@@ -92,6 +92,7 @@ final class SharePartitionLeader {
         charge.end()
         deadLetters.noteSuccess()
         deletions.endProblem()
+        stalls.endProblem()
         backlogWatchers.notifyAll()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }

@@ -39,14 +39,46 @@ import Testing
         }
     }
 
-    @Test func aKeyThatReachesALimitIsNamedInTheLog() throws {
+    @Test func aKeyThatReachesALimitIsNamedInTheLogAndTheHealthVerdict() throws {
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 4 }
         let worker = try queue(keys: Array(repeating: "busy", count: 10), in: cluster)
         #expect(try worker.fetch() == [0])
         try cluster.appendRecords(1)
         _ = worker.beginFetch()
         try cluster.run(until: "the log names the key") { cluster.world.trace.recent.contains { $0.contains(#"0, which has key "busy""#) } }
-        #expect(cluster.node(1).map { HealthVerdict($0.gateway.health.facts).problems.map(\.kind) }?.contains(.limitReached) == true)
+        let node = try #require(cluster.node(1))
+        let stall = { node.problems.all.first { $0.kind == .limitReached }?.text }
+        #expect(HealthVerdict(node.gateway.health.facts).problems.map(\.kind).contains(.limitReached))
+        #expect(stall()?.hasSuffix(#"offset 0, which has key "busy""#) == true)
+        _ = try cluster.share(.delete(epoch: 2))
+        #expect(stall() == nil)
+    }
+
+    @Test func aLocalRecordDoesNotOvertakeAnArchivedRetryOfItsKey() throws {
+        let cluster = try ScriptedCluster.withArchivedRecords()
+        let append = { (key: String) in
+            let batch = KeyedBatch(changes: [.init(key: key, value: "v")], timestamp: SimulatedClock.epoch)
+            _ = try cluster.append(batch.encoded, on: 1).get()
+        }
+        try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: "key")]))
+        try append("a")
+        try cluster.awaitManifest(end: 6)
+        _ = try cluster.share(.initialize(epoch: 1, startOffset: 5))
+        let worker = try ScriptedWorker(cluster)
+        try #require(try worker.fetch() == [5])
+        try cluster.dropLocalCopies()
+        // The leader forgets the records that it has read.
+        try cluster.run(for: .seconds(3))
+        cluster.store.intercept { _ in .unavailable("it is down") }
+        try worker.acknowledge([5], .release)
+        for key in ["a", "b"] { try append(key) }
+        #expect(try (0..<5).flatMap { _ in try worker.fetch() } == [7])
+        try worker.acknowledge([7], .accept)
+        cluster.store.intercept(nil)
+        try cluster.run(for: .seconds(10))
+        try #require(try worker.fetch() + worker.fetch() == [5])
+        try worker.acknowledge([5], .accept)
+        #expect(try worker.fetch() + worker.fetch() == [6])
     }
 
     /// Compares each delivery with a model of the queue.
