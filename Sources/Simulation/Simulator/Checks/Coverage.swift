@@ -158,6 +158,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case retryAwaited
     /// With order per key, a record followed one that was delivered more than once.
     case keyWaitedForRetry
+    /// With order per key, a record followed one of its key that was redriven.
+    case keyOrderAfterRedrive
+    /// With order per key, a record followed one of its key that a reset had made unfinished again.
+    case keyOrderAfterReset
     case deadLetterWritten
     /// Two leaders delivered the same record to a share group.
     case redeliveredByNewLeader

@@ -1,6 +1,9 @@
+import ClusterMetadata
 import Environment
+import Gateway
 import KafkaRecords
 import NIOCore
+import Node
 
 /// What the workers of one share group have seen, and the rules that this must obey.
 final class DeliveryHistory {
@@ -10,6 +13,8 @@ final class DeliveryHistory {
         var elections: Int
         var clockJumps: [Int64]
         var wallClocks: [Int64]
+        /// The version of each core's metadata, if the group keeps the order per key in all of them. See ``notesOrdering``.
+        var orderedVersions: [UInt64]?
 
         init(in partition: RaftGroupID, _ world: SimulatedWorld) {
             (time, elections) = (world.queue.now, world.committed(partition).electionCount)
@@ -59,9 +64,19 @@ final class DeliveryHistory {
     /// A broken link between two nodes then ends locks without the worker's knowledge. That counts as a delivery.
     let isForwarded: Bool
     var deliveries: [Delivery] = []
+    /// For a group whose `share.ordering` changes.
+    var notesOrdering = false
 
     init(group: String, ordersByKey: Bool, isForwarded: Bool) {
         (self.group, self.ordersByKey, self.isForwarded) = (group, ordersByKey, isForwarded)
+    }
+
+    func moment(in partition: RaftGroupID, _ world: SimulatedWorld) -> Moment {
+        var moment = Moment(in: partition, world)
+        guard notesOrdering else { return moment }
+        let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.map(\.gateway.metadata)
+        if images.allSatisfy({ $0.groupConfigs[group]?["share.ordering"] == "key" }) { moment.orderedVersions = images.map(\.version) }
+        return moment
     }
 
     /// Call it when the group has no lag.

@@ -10,12 +10,13 @@ import Testing
 @Suite struct ShareSimulationTests {
     static let marks: Set<Coverage> = [
         .retryAwaited, .keyWaitedForRetry, .deadLetterWritten, .redeliveredByNewLeader, .lateAcknowledgementRejected,
+        .keyOrderAfterRedrive, .keyOrderAfterReset,
     ]
 
-    /// Seeds 1 to 12, or `MARTLET_SEEDS=A..B`.
+    /// Seeds 1 to 12 and two with an operator, or `MARTLET_SEEDS=A..B`.
     @Test func everyRecordIsAcceptedOrHasOneDeadLetter() {
         let isChosen = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] != nil
-        let reached = (isChosen ? SimulationTests.seeds : Array(1...12)).flatMap { check(seed: $0) }
+        let reached = (isChosen ? SimulationTests.seeds : Array(1...12) + [100_000, 100_001]).flatMap { check(seed: $0) }
         if !isChosen { #expect(Self.marks.subtracting(reached).isEmpty) }
     }
 
@@ -33,6 +34,26 @@ import Testing
         defer { world.end() }
         #expect(throws: Never.self, "MARTLET_SEEDS=\(seed) scripts/test-module Simulator --filter OneDeadLetter") { try world.live() }
         return Array(world.coverage.keys)
+    }
+
+    @Test(arguments: [false, true]) func theCheckerFindsARecordThatOvertakesARevivedOne(isReset: Bool) throws {
+        let world = SimulatedWorld(seed: 1)
+        defer { world.end() }
+        let history = OperatedHistory(isForwarded: false)
+        for (offset, time) in [(Int64(0), Int64(10)), (1, 40)] {
+            var moment = DeliveryHistory.Moment(in: .firstPartition, world)
+            (moment.time, moment.orderedVersions) = (time, [1])
+            let delivery = DeliveryHistory.Delivery(partition: 0, offset: offset, count: 1, requested: moment, received: moment)
+            (delivery.acknowledgement, delivery.confirmed) = ((.reject, moment), moment)
+            history.workers.deliveries.append(delivery)
+        }
+        let records = [0, 1].map { Record(offset: $0, timestamp: 0, key: ByteBuffer(string: "k"), value: nil) }
+        let revival = OperatedHistory.Revival(partition: 0, offsets: isReset ? nil : [0], sent: 20)
+        history.revivals = [revival]
+        try history.verify(records, of: 0) { _ in }
+        revival.confirmed = 30
+        let failure = #expect(throws: SimulationFailure.self) { try history.verify(records, of: 0) { _ in } }
+        #expect(failure?.description.contains("overtook") == true)
     }
 
     @Test(arguments: [

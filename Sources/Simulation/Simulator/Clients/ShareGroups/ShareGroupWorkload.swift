@@ -9,7 +9,7 @@ import ShareDelivery
 import Storage
 
 /// Runs two share groups on a topic of their own, one of them with order per key. Both have a back-off and dead letters. It also produces
-/// their records, and uses a separate random stream.
+/// their records, and uses a separate random stream. From ``Simulation/firstCombinedSeed`` on, an operator changes a third group.
 final class ShareGroupWorkload: SimulatedClient {
     static let topic = "jobs"
     private static let deadLetterTopic = "dlq.jobs"
@@ -18,6 +18,8 @@ final class ShareGroupWorkload: SimulatedClient {
     private let index: Int
     private var random: SeededRandom
     private let histories: [DeliveryHistory]
+    private let operated: OperatedHistory?
+    private var groupOperator: ShareGroupOperator?
     private var workers: [SimulatedWorker] = []
     private var producers: [LeaderLink] = []
     private var batches = 0
@@ -39,7 +41,10 @@ final class ShareGroupWorkload: SimulatedClient {
         histories = [false, true].map {
             DeliveryHistory(group: $0 ? "ordered-workers" : "workers", ordersByKey: $0, isForwarded: world.profile.hasSingleAddress)
         }
+        operated = world.seed >= Simulation.firstCombinedSeed ? OperatedHistory(isForwarded: world.profile.hasSingleAddress) : nil
     }
+
+    private var allHistories: [DeliveryHistory] { histories + (operated.map { [$0.workers] } ?? []) }
 
     func finish() { finishing = true }
 
@@ -53,7 +58,7 @@ final class ShareGroupWorkload: SimulatedClient {
 
     /// The topic comes last, so that every node that has it also has the settings.
     private func create(_ world: SimulatedWorld) {
-        let settings = histories.map { history -> MetadataCommand in
+        let settings = allHistories.map { history -> MetadataCommand in
             let values = [
                 ("share.auto.offset.reset", "earliest"), ("share.ordering", history.ordersByKey ? "key" : "none"),
                 ("share.record.lock.duration.ms", "\(DeliveryHistory.lockMilliseconds)"),
@@ -62,7 +67,8 @@ final class ShareGroupWorkload: SimulatedClient {
                 ("errors.deadletterqueue.topic.name", Self.deadLetterTopic),
                 ("errors.deadletterqueue.copy.record.enable", "true"), ("share.session.timeout.ms", "3000"),
             ]
-            return .setGroupConfigs(group: history.group, values.map { ConfigUpdate(name: $0, value: $1) })
+            let chosen = history === operated?.workers ? ShareGroupOperator.settings : values
+            return .setGroupConfigs(group: history.group, chosen.map { ConfigUpdate(name: $0, value: $1) })
         }
         let (id, nodes) = (KafkaUUID.random(using: &random), world.nodes.map(\.configuration.id))
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
@@ -87,7 +93,14 @@ final class ShareGroupWorkload: SimulatedClient {
 
     private func start(on topic: TopicRecord, _ world: SimulatedWorld) {
         producers = topic.partitions.enumerated().map { LeaderLink(client: index, group: $1.group, firstNumber: UInt64($0 + 1) << 40) }
-        for history in histories {
+        if let operated {
+            world.add { index, random in
+                let client = ShareGroupOperator(index: index, topic: topic, history: operated, random: random)
+                groupOperator = client
+                return client
+            }
+        }
+        for history in allHistories {
             for _ in 0..<3 {
                 world.add { index, _ in
                     let worker = SimulatedWorker(
@@ -105,7 +118,11 @@ final class ShareGroupWorkload: SimulatedClient {
             random.chance(0.5)
             ? ConfigUpdate(name: "share.isolation.level", value: random.chance(0.5) ? "read_committed" : "read_uncommitted")
             : ConfigUpdate(name: "share.retry.backoff.max.ms", value: "\(Int.random(in: 10000...20000, using: &random))")
-        let commands = histories.map { MetadataCommand.setGroupConfigs(group: $0.group, [update]) }
+        Self.commit(histories.map { MetadataCommand.setGroupConfigs(group: $0.group, [update]) }, world)
+    }
+
+    /// Has no effect while there is no controller.
+    static func commit(_ commands: [MetadataCommand], _ world: SimulatedWorld) {
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
             gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                 guard let controller = core.controller, controller.isLeading else { return }
@@ -138,7 +155,8 @@ final class ShareGroupWorkload: SimulatedClient {
         let end = world.queue.now + 120_000_000_000
         while true {
             let reports = world.nodes.flatMap { $0.alive?.cores ?? [] }.flatMap(\.gateway.shareLeaders.reports)
-            if reports.count(where: { $0.figures.lag == 0 }) == histories.count * producers.count { break }
+            let isFinished = reports.count(where: { $0.figures.lag == 0 }) == allHistories.count * producers.count
+            if isFinished, groupOperator?.isDone ?? true { break }
             guard world.queue.now < end else {
                 throw SimulationFailure(.liveness, "share groups do not finish: \(reports.map { "\($0.group) \($0.figures)" }.sorted())")
             }
@@ -153,6 +171,7 @@ final class ShareGroupWorkload: SimulatedClient {
         for (partition, producer) in producers.enumerated() {
             let records = try Self.records(of: producer.group, world)
             for history in histories { try history.verify(records, of: Int32(partition), letters: letters, saw: world.saw) }
+            try operated?.verify(records, of: Int32(partition), saw: world.saw)
         }
     }
 

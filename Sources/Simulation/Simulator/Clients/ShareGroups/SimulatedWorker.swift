@@ -220,7 +220,7 @@ final class SimulatedWorker: SimulatedClient {
     }
 
     private func moment(_ partition: Int32, _ world: SimulatedWorld) -> DeliveryHistory.Moment {
-        DeliveryHistory.Moment(in: topic.partitions[Int(partition)].group, world)
+        history.moment(in: topic.partitions[Int(partition)].group, world)
     }
 
     private func failure(_ text: String) -> SimulationFailure { SimulationFailure(.safety, "\(member) of \(history.group) \(text)") }
