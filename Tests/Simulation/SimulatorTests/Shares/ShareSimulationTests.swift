@@ -44,7 +44,7 @@ import Testing
             var moment = DeliveryHistory.Moment(in: .firstPartition, world)
             (moment.time, moment.orderedVersions) = (time, [1])
             let delivery = DeliveryHistory.Delivery(partition: 0, offset: offset, count: 1, requested: moment, received: moment)
-            (delivery.acknowledgement, delivery.confirmed) = ((.reject, moment), moment)
+            (delivery.acknowledgement, delivery.confirmed) = ((DeliveryHistory.Verdict.reject, moment), moment)
             history.workers.deliveries.append(delivery)
         }
         let records = [0, 1].map { Record(offset: $0, timestamp: 0, key: ByteBuffer(string: "k"), value: nil) }

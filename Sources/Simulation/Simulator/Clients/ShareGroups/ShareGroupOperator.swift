@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import KafkaProtocol
 import Node
+import PeerCalls
 import Replication
 import ShareDelivery
 import Synchronization
