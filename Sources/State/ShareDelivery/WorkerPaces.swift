@@ -17,7 +17,7 @@ struct WorkerPaces {
         var floor = WorkerPaces.firstLimitMin
         /// A lock has expired, and the measurement goes on until the worker acknowledges.
         var isLate = false
-        /// Whether the worker has acknowledged a record, or let a lock expire.
+        /// Whether the worker has acknowledged a record.
         var isKnown = false
     }
 
@@ -29,14 +29,17 @@ struct WorkerPaces {
     private var paces: [UInt64: Pace] = [:]
     /// A new session continues where the last one has ended, so that workers with short lives get more too.
     private var firstLimit = WorkerPaces.firstLimitMin
+    /// Once a lock has expired, the jobs may be slow, and each new worker would run its whole first poll twice.
+    private var hasSeenExpiry = false
 
     var byteCount: Int { paces.count * 96 }
 
     /// How many records one fetch may acquire.
     /// - Parameter trusted: what the worker may get while its speed is unknown.
     func limit(of session: UInt64, trusted: Int) -> Int {
-        guard let pace = paces[session] else { return max(firstLimit, trusted) }
-        return pace.isKnown ? pace.limit : max(pace.limit, trusted)
+        let pace = paces[session]
+        let limit = pace?.limit ?? firstLimit
+        return hasSeenExpiry || pace?.isKnown == true ? limit : max(limit, trusted)
     }
 
     /// Call it when a session that holds no records acquires some.
@@ -77,8 +80,9 @@ struct WorkerPaces {
     /// The worker's speed is unknown until it acknowledges, so it gets single records.
     mutating func noteExpiry(of session: UInt64) {
         guard var pace = paces[session] else { return }
-        (pace.limit, pace.previous, pace.floor, pace.isLate, pace.isKnown) = (1, 1, 1, true, true)
+        (pace.limit, pace.previous, pace.floor, pace.isLate) = (1, 1, 1, true)
         paces[session] = pace
+        hasSeenExpiry = true
     }
 
     mutating func remove(_ session: UInt64) {

@@ -30,6 +30,12 @@ import Testing
         #expect(try poll { $0 * 100 } == 150)
     }
 
+    @Test func noNewWorkerIsTrustedAfterALockHasExpired() throws {
+        queue.trustedRecords = 500
+        #expect(try poll { $0 * 100 } == 500)
+        #expect(try poll(by: 2) { $0 * 100 } == 32)
+    }
+
     @Test func aLateAcknowledgementShowsHowSlowAWorkerIs() throws {
         #expect(try (0..<4).map { _ in try poll { $0 * 4000 } } == [32, 3, 5, 5])
     }
