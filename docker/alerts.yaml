@@ -195,7 +195,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletSecuritySettings
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"listener_missing|security_differs|anonymous_super_user"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked"}) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -236,7 +236,7 @@ groups:
             kind!~"registry_unavailable",
             kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped",
             kind!~"serves_no_client|acls_not_enforced",
-            kind!~"listener_missing|security_differs|anonymous_super_user",
+            kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",
             kind!~"listener_waiting",
             kind!~"slow_disk",

@@ -28,6 +28,7 @@ extension NodeProblem.Kind {
         listenerMissing,
         securityDiffers,
         anonymousSuperUser,
+        deadLettersUnchecked,
         rebalanceStuck,
         listenerWaiting,
         slowDisk,

@@ -50,8 +50,8 @@ extension NodeProblem.Kind {
     package static let diskFull = Self("disk_full", .unavailable, mayStop: .affectedNode)
     /// New partitions, consumer groups, group settings, ACLs, users, quotas or delegation tokens are rejected. Or a node has rejected a
     /// connection in the last minute because of `max.connections` or the open file limit, or a request because of a shared limit. Or a
-    /// group's regular expression is too costly to match. Remedy: Delete what is unused, or raise the limit that the problem names. Alert:
-    /// MartletLimitReached.
+    /// group's regular expression is too costly to match, or a share group has too many unfinished records to get new ones. Remedy: Delete
+    /// what is unused, finish the records, or raise the limit that the problem names. Alert: MartletLimitReached.
     package static let limitReached = Self("limit_reached", .warning, mayStop: .anyNode)
     /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace the file. Alert:
     /// MartletCertificateExpiring.
@@ -80,6 +80,9 @@ extension NodeProblem.Kind {
     /// `User:ANONYMOUS` is a super user, and a listener other than a local `PLAINTEXT` one admits clients without authentication. Remedy:
     /// Use a named super user. Alert: MartletSecuritySettings.
     package static let anonymousSuperUser = Self("anonymous_super_user", .warning, mayStop: .anyNode)
+    /// A share group's dead letters were configured before feature level 15 or without authorization, so no ACLs apply to them. Remedy:
+    /// Run `martlet groups configure GROUP --dead-letter-topic TOPIC` as the user whose ACLs should apply. Alert: MartletSecuritySettings.
+    package static let deadLettersUnchecked = Self("dead_letters_unchecked", .warning, mayStop: .anyNode)
     /// A group of the consumer protocol has been `Assigning` or `Reconciling` without a new target for 120 s
     /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that the
     /// problem names. For a group in `Assigning`, read the coordinator's log. Alert: MartletRebalanceStuck.

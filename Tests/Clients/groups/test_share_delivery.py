@@ -88,6 +88,19 @@ def test_dead_letters_need_the_acls_of_the_user_who_configured_them(new_node: Ca
     await_letter("salary-2")
 
 
+def test_dead_letters_from_before_authorization_are_reported_until_a_user_takes_them_over(new_node: Callable[..., Node]) -> None:
+    node = new_node({"super.users": CONFIG["super.users"]})
+    node.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail")
+    assert "dead_letters_unchecked" not in node.martlet("cluster", "status", status=None)
+    assert node.stop() == 0
+    assert node.config
+    node.config.write_text(node.config.read_text() + f"authorizer.class.name: {CONFIG['authorizer.class.name']}\n")
+    node.start()
+    until("the group is reported", lambda: 'dead letters of share group "mailers"' in node.martlet("cluster", "status", status=None), pause=0.2)
+    node.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail")
+    until("the warning has ended", lambda: "dead_letters_unchecked" not in node.martlet("cluster", "status", status=None), pause=0.2)
+
+
 def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: Callable[..., Node]) -> None:
     node = new_node(CONFIG | {"quota.window.num": 2})
     add_users(node)

@@ -2,6 +2,7 @@ import Authorization
 import ClusterHealth
 import ClusterMetadata
 import Environment
+import KafkaProtocol
 import Quotas
 
 /// The problems that follow from comparing the node's settings and limits with the metadata and the disk.
@@ -38,9 +39,28 @@ struct SettingProblems: ProblemSource {
                     .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
                     remedy: "give all nodes the same `archive` settings, and restart those that change"))
         }
-        // Every node has the same metadata, so one of them reports its limits.
-        if liveCluster.leader(of: .metadata)?.node == localNode.id { problems += metadataLimits(image) }
+        // Every node has the same metadata, so one of them reports its problems.
+        if liveCluster.leader(of: .metadata)?.node == localNode.id {
+            problems += metadataLimits(image)
+            if let warning = uncheckedDeadLetters(image) { problems.append(warning) }
+        }
         return problems
+    }
+
+    /// Below the feature level, no owner can be stored.
+    private func uncheckedDeadLetters(_ image: MetadataImage) -> NodeProblem? {
+        guard localNode.authorization != nil, image.featureLevel >= FeatureLevel.deadLetterOwners else { return nil }
+        let groups = image.groupConfigs.compactMap { group, settings -> (name: String, topic: String)? in
+            let topic = ShareDeliveryConfigs.deadLetterTopic.value(in: settings)
+            return topic.isEmpty || !ShareDeliveryConfigs.deadLetterOwner.value(in: settings).isEmpty ? nil : (group, topic)
+        }
+        guard let first = groups.min(by: { $0.name < $1.name }) else { return nil }
+        let (name, others) = (first.name.prefix(bytesMax: 256).debugDescription, groups.count > 1 ? " and \(groups.count - 1) more" : "")
+        return NodeProblem(
+            .deadLettersUnchecked,
+            "no ACLs apply to the dead letters of share group \(name)\(others): whoever reads "
+                + "\(first.topic.prefix(bytesMax: 256).debugDescription) may see records of any topic that the group reads",
+            remedy: "run `martlet groups configure GROUP --dead-letter-topic TOPIC` again, as the user whose ACLs should apply")
     }
 
     private func metadataLimits(_ image: MetadataImage) -> [NodeProblem] {
