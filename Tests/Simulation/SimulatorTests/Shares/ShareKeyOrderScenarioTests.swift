@@ -54,6 +54,21 @@ import Testing
         #expect(stall() == nil)
     }
 
+    @Test func theGapsInABacklogStopNewRecordsAtTheLimitUntilTheBacklogShrinks() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.unfinishedRangesMax = 4 }
+        let worker = try queue(keys: (0..<4).flatMap { ["busy", "other-\($0)"] }, in: cluster)
+        try #require(try worker.fetch() == [0, 1, 3, 5, 7])
+        try worker.acknowledge([1, 3, 5, 7], .accept)
+        try cluster.appendRecords(1)
+        #expect(try worker.fetch() == [])
+        let node = try #require(cluster.node(1))
+        try cluster.run(until: "the stall is reported") {
+            node.problems.all.contains { $0.text.contains("unfinished-ranges-max") && $0.text.hasSuffix(#"0, which has key "busy""#) }
+        }
+        try worker.acknowledge([0], .accept)
+        #expect(try worker.fetch() + worker.fetch() == [2, 8])
+    }
+
     @Test func aLocalRecordDoesNotOvertakeAnArchivedRetryOfItsKey() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         let append = { (key: String) in
