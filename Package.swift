@@ -374,7 +374,7 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
                 "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", bytes,
+                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
             ]),
         tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),

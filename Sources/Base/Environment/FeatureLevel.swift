@@ -90,6 +90,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let recoveryNotices = FeatureLevel(15)
     /// Recovery points have the delivery state of share groups, and a restore returns it.
     public static let archivedDeliveries = FeatureLevel(15)
+    /// A node looks for a batch of dead letters in its target before it sends the batch again.
+    public static let deadLetterSearch = FeatureLevel(15)
     /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
     public static let deadLetterOwners = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.

@@ -35,6 +35,7 @@ package final class ShareLeaders: CorePart {
     static func part(of core: GatewayCore) -> ShareLeaders { core.shareLeaders }
 
     package var operations: ShareStateServer { ShareStateServer(host: self) }
+    package var deadLetterSearch: DeadLetterSearch { DeadLetterSearch(host: self) }
 
     subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? { byPartition[partition]?[group] }
 

@@ -46,6 +46,12 @@ struct ShareLogReader {
         }
     }
 
+    /// The headers of the batches that one read from an offset finds, and the offset after them.
+    func readHeaders(from offset: Int64, done: @escaping (Result<([RecordBatchHeader], Int64), StorageError>) -> Void) {
+        let request = ReadRequest(offset: offset, bytesMax: Self.readBytes, atLeastOneBatch: true)
+        read(request, opensBatches: false, done: done) { batches, end throws(RecordsError) in (batches.map(\.header), end) }
+    }
+
     /// Finds the records at ascending offsets.
     /// - Parameters:
     ///   - bytesMax: the search stops after the record that exceeds it. nil: the results have no keys, values and headers.

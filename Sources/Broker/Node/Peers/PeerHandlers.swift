@@ -70,6 +70,9 @@ struct PeerHandlers: Sendable {
         table.add(DeadLettersCall.self) { call, _, respond in
             cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
         }
+        table.add(DeadLetterSearchCall.self) { call, _, respond in
+            cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: respond) }
+        }
         table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions) { respond($0?.map(\.start)) } }
         table.add(ShareStatesCall.self) { call, _, respond in
             findShareStates(in: call.partitions) { states in environment.readLane.run { respond(states.map(DeliveryCapture.snapshots)) } }

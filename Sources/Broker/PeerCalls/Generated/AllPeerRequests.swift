@@ -34,6 +34,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     DeadLettersCall.self,  // 211
     ShareStartsCall.self,  // 212
     ShareStatesCall.self,  // 213
+    DeadLetterSearchCall.self,  // 214
     MirrorAdminCall.self,  // 220
     PartitionProgressCall.self,  // 221
     GroupArrivalCall.self,  // 222

@@ -65,6 +65,9 @@ import TransactionCoordinator
         try expectRequest(ShareStateCall(requests: [request]), "d2", "00000001", "0000000167", partitionBytes, "02", three)
         try expectResponse(of: ShareStateCall.self, [.failure(.notLeaderOrFollower)], "d2", "00000001", "0006")
         try expectRequest(DeadLettersCall(partition: partition, batch: ByteBuffer(string: "g")), "d3", partitionBytes, "0000000167")
+        let search = DeadLetterSearchCall(partition: partition, producerID: 3, producerEpoch: 1, start: 3)
+        try expectRequest(search, "d6", partitionBytes, three, "0001", three)
+        try expectResponse(of: DeadLetterSearchCall.self, .success(.init(isWritten: false, next: 3)), "d6", "0000", "00", "01", three)
         try expectRequest(ShareStartsCall(partitions: Self.groups), "d4", Self.groupBytes)
         let starts = [ShareStart(group: "g", partition: partition, offset: 3)]
         try expectResponse(of: ShareStartsCall.self, starts, "d4", "01", "00000001", "0000000167", partitionBytes, three)

@@ -5,6 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import Node
+import PeerCalls
 import Replication
 import ShareDelivery
 import Storage
@@ -19,9 +20,39 @@ import Testing
         try cluster.deadLetters().map { DeliveryHistory.header(name, of: $0) }
     }
 
-    @Test func aDeadLetterIsWrittenOnceAfterAnOutageThatOutlastsTheProducerExpiration() throws {
-        let cluster = try ScriptedCluster(nodes: 3)
-        try cluster.run(until: "the cluster has share groups") { cluster.metadata(on: 1)?.featureLevel ?? .first >= .shareGroups }
+    /// Has so many producers write to the dead-letter topic that it evicts all earlier ones.
+    private func crowdTarget(in cluster: ScriptedCluster, on node: Int) throws {
+        let (target, first) = (cluster.deadLetterPartition, Int64(1) << 40)
+        for producer in first..<first + 12 {
+            let batch = try AppendBatch.record(sequence: 0, producer: producer)
+            _ = try cluster.perform(on: node) { $0.engine.append(batch, to: target, done: $1) }.get()
+        }
+        let producers = try cluster.perform(on: node) { $0.engine.producers(in: target, done: $1) }.get()
+        try #require(producers.count < 12 && producers.allSatisfy { $0.producerID >= first })
+    }
+
+    @Test func onlyATargetWithManyProducersIsSearchedAndOnlyToItsEnd() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.recordLog.producersMax = 8 }
+        try cluster.createQueue(records: 0)
+        try cluster.createDeadLetterTopic()
+        try cluster.run(for: .seconds(1))
+        let target = cluster.deadLetterPartition
+        func search(from start: Int64) throws -> DeadLetterFinding {
+            let call = DeadLetterSearchCall(partition: target, producerID: 5, producerEpoch: 0, start: start)
+            return try cluster.perform(on: 1) { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: $1) }.get()
+        }
+        let plain = try AppendBatch.record()
+        _ = try cluster.perform(on: 1) { $0.engine.append(plain, to: target, done: $1) }.get()
+        #expect(try search(from: 0).next == nil)
+        try crowdTarget(in: cluster, on: 1)
+        let (last, past) = (try search(from: 12), try search(from: 13))
+        #expect(last.next == 13 && past.next == nil)
+        #expect(!last.isWritten && !past.isWritten)
+    }
+
+    @Test(arguments: [false, true]) func aDeadLetterIsWrittenOnceAfterAnOutageThatOutlastsItsProducer(isEvicted: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: 3) { $0.limits.recordLog.producersMax = 8 }
+        try cluster.run(until: "the cluster has share groups") { cluster.metadata(on: 1)?.featureLevel ?? .first >= .deadLetterSearch }
         try cluster.configure("producer.id.expiration.ms", "1")
         try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "errors.deadletterqueue.topic.name", value: "dlq.jobs")]))
         // The source has only one replica, so it stays unavailable.
@@ -38,9 +69,10 @@ import Testing
         cluster.kill(1)
         try cluster.run(for: .seconds(22))
         try #require(try headers("offset", in: cluster) == ["0"])
+        if isEvicted { try crowdTarget(in: cluster, on: 3) }
         cluster.start(1)
         try cluster.run(until: "the record is archived") { cluster.core(1)?.gateway.shareLeaders.reports.first?.figures.failed == 1 }
-        #expect(try headers("offset", in: cluster) == ["0"])
+        #expect(try headers("offset", in: cluster).compactMap(\.self) == ["0"])
     }
 
     @Test func aRedriveAcceptsTheIDsOfARestoredTopicAndOfItsOriginButNoOther() throws {

@@ -5,6 +5,7 @@ import KafkaProtocol
 import NIOCore
 import PeerCalls
 import Replication
+import ShareDelivery
 
 /// Finds, creates and writes to dead-letter topics. Confined to its core.
 struct DeadLetterTargets {
@@ -65,11 +66,37 @@ struct DeadLetterTargets {
         return nil
     }
 
+    /// One step of the search for a batch that may have been written. Nodes of older releases only recognize the producers that they know.
+    func search(
+        for write: DeadLetterWrite, in topic: TopicRecord, from start: Int64, done: @escaping (Result<DeadLetterFinding, Obstacle>) -> Void
+    ) {
+        guard cluster.metadata.featureLevel >= FeatureLevel.deadLetterSearch else {
+            return done(.success(DeadLetterFinding(isWritten: false, next: nil)))
+        }
+        let fail = { (reason: String) in done(.failure(Obstacle(reason: "partition \(topic.name)-\(write.partition) \(reason)"))) }
+        guard let (partition, leader) = locate(write.partition, of: topic) else { return fail("has no leader") }
+        let call = DeadLetterSearchCall(
+            partition: partition, producerID: write.producerID, producerEpoch: write.producerEpoch, start: start)
+        runtime.ask(for: Self.responseMax) {
+            peerClient.send(call, to: leader, done: $0)
+        } done: { (response: Result<DeadLetterFinding, ErrorCode>??) in
+            guard let result = response ?? nil else { return fail("does not respond") }
+            switch result {
+            case .success(let finding): done(.success(finding))
+            case .failure(let code): fail("cannot be searched for an earlier attempt: \(code)")
+            }
+        }
+    }
+
+    private func locate(_ index: Int32, of topic: TopicRecord) -> (partition: RaftGroupID, leader: NodeID)? {
+        guard let partition = topic.partitions.dropFirst(Int(index)).first?.group else { return nil }
+        return liveCluster.leader(of: partition).map { (partition, $0.node) }
+    }
+
     /// - Parameter done: gets nil when the batch is committed.
     func append(_ batch: ByteBuffer, to topic: TopicRecord, partition index: Int32, done: @escaping (Obstacle?) -> Void) {
         let fail = { (reason: String) in done(Obstacle(reason: "partition \(topic.name)-\(index) \(reason)")) }
-        guard let partition = topic.partitions.dropFirst(Int(index)).first?.group, let leader = liveCluster.leader(of: partition)?.node
-        else { return fail("has no leader") }
+        guard let (partition, leader) = locate(index, of: topic) else { return fail("has no leader") }
         runtime.ask(for: Self.responseMax) {
             peerClient.send(DeadLettersCall(partition: partition, batch: batch), to: leader, done: $0)
         } done: { (response: ErrorCode??) in

@@ -3,6 +3,7 @@ import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import PeerCalls
 import ShareDelivery
 import Storage
 
@@ -26,6 +27,8 @@ final class DeadLetterWriter {
     private var producer: (id: Int64, epoch: Int16)?
     /// Whether the current attempt leaves out records that cannot be read from tiered storage. Its success then does not end the trouble.
     private var skipsArchive = false
+    /// The begun write is not below this offset of its target.
+    private var searchStart: Int64 = 0
 
     private static let lettersMax = 1000
     private static let topicRemedy =
@@ -46,8 +49,7 @@ final class DeadLetterWriter {
         let offsets = state.archivingOffsets(max: Self.lettersMax)
         guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
         if let write = state.deadLetterWrite, let topic = targets.cluster.metadata.topic(id: write.topicID) {
-            if let denial = denial(ofTarget: topic.name) { return fail(denial, remedy: Self.permissionRemedy) }
-            return compose(write.offsets, for: topic, isBegun: true) { $0.send($1, as: write, to: topic) }
+            return resume(write, to: topic)
         }
         // The target of a begun write may be missing only because this node's metadata is old.
         guard let write = state.deadLetterWrite else { return findTarget(name, for: offsets) }
@@ -57,6 +59,26 @@ final class DeadLetterWriter {
                 guard case .success(true) = isDeleted else { return writer.fail("this node has no current metadata of the topic") }
                 writer.findTarget(name, for: offsets)
             })
+    }
+
+    /// Sends a begun write again, unless its target has it.
+    private func resume(_ write: DeadLetterWrite, to topic: TopicRecord) {
+        let next = step { (writer, result: Result<DeadLetterFinding, DeadLetterTargets.Obstacle>) in
+            switch result {
+            case .failure(let obstacle): writer.fail(obstacle.reason)
+            case .success(let finding) where finding.isWritten: writer.archive(write.offsets)
+            case .success(let finding):
+                guard let start = finding.next else { return writer.resend(write, to: topic) }
+                writer.searchStart = start
+                writer.resume(write, to: topic)
+            }
+        }
+        targets.search(for: write, in: topic, from: searchStart, done: next)
+    }
+
+    private func resend(_ write: DeadLetterWrite, to topic: TopicRecord) {
+        if let denial = denial(ofTarget: topic.name) { return fail(denial, remedy: Self.permissionRemedy) }
+        compose(write.offsets, for: topic, isBegun: true) { $0.send($1, as: write, to: topic) }
     }
 
     /// Ask in the turn that composes the batch, because the settings decide whether it has copies.
@@ -117,7 +139,7 @@ final class DeadLetterWriter {
                     writer.begin(candidates, to: topic)
                 })
         }
-        producer = (id, epoch + 1)
+        (producer, searchStart) = ((id, epoch + 1), 0)
         var batch = candidates
         batch.trimToFit()
         let write = DeadLetterWrite(
