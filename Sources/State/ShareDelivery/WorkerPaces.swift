@@ -17,6 +17,8 @@ struct WorkerPaces {
         var floor = WorkerPaces.firstLimitMin
         /// A lock has expired, and the measurement goes on until the worker acknowledges.
         var isLate = false
+        /// Whether the worker has acknowledged a record.
+        var isKnown = false
     }
 
     private static let firstLimitMin = 32
@@ -27,11 +29,18 @@ struct WorkerPaces {
     private var paces: [UInt64: Pace] = [:]
     /// A new session continues where the last one has ended, so that workers with short lives get more too.
     private var firstLimit = WorkerPaces.firstLimitMin
+    /// Once a lock has expired, the jobs may be slow, and each new worker would run its whole first poll twice.
+    private var hasSeenExpiry = false
 
     var byteCount: Int { paces.count * 96 }
 
     /// How many records one fetch may acquire.
-    func limit(of session: UInt64) -> Int { paces[session]?.limit ?? firstLimit }
+    /// - Parameter trusted: what the worker may get while its speed is unknown.
+    func limit(of session: UInt64, trusted: Int) -> Int {
+        let pace = paces[session]
+        let limit = pace?.limit ?? firstLimit
+        return hasSeenExpiry || pace?.isKnown == true ? limit : max(limit, trusted)
+    }
 
     /// Call it when a session that holds no records acquires some.
     mutating func begin(_ session: UInt64, at now: Instant) {
@@ -60,7 +69,7 @@ struct WorkerPaces {
     private static func measure(_ count: Int, in pace: inout Pace, lockDuration: Duration, at now: Instant) {
         let elapsed = max(now - pace.since, .milliseconds(1))
         if elapsed < lockDuration { pace.quickest = min(pace.quickest ?? elapsed, elapsed) }
-        (pace.finished, pace.isLate) = (min(pace.finished + count, unlimited), false)
+        (pace.finished, pace.isLate, pace.isKnown) = (min(pace.finished + count, unlimited), false, true)
         let aim = (min(pace.quickest ?? .zero, lockDuration) + lockDuration) / 2
         let estimate = Double(pace.finished) * (aim / elapsed)
         let ceiling = max(pace.limit, pace.finished * growthMax)
@@ -73,6 +82,7 @@ struct WorkerPaces {
         guard var pace = paces[session] else { return }
         (pace.limit, pace.previous, pace.floor, pace.isLate) = (1, 1, 1, true)
         paces[session] = pace
+        hasSeenExpiry = true
     }
 
     mutating func remove(_ session: UInt64) {

@@ -35,6 +35,7 @@ package final class ShareLeaders: CorePart {
     static func part(of core: GatewayCore) -> ShareLeaders { core.shareLeaders }
 
     package var operations: ShareStateServer { ShareStateServer(host: self) }
+    package var deadLetterSearch: DeadLetterSearch { DeadLetterSearch(host: self) }
 
     subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? { byPartition[partition]?[group] }
 
@@ -136,7 +137,7 @@ package final class ShareLeaders: CorePart {
         return SharePartitionReport(
             group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
             oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
-            deleted: leader.deletions.total, bytes: leader.chargedBytes)
+            deleted: leader.deletions.total, bytes: leader.charge.bytes)
     }
 }
 

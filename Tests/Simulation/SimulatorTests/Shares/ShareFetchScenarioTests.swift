@@ -30,6 +30,31 @@ import Testing
         #expect(try worker.finish(worker.beginFetch(minBytes: 1000)).offsets == [2], "at the end of its wait a fetch takes what there is")
     }
 
+    @Test(arguments: [(Int16(1), false), (1, true), (2, false), (2, true)])
+    func onlyAWorkerThatCannotRenewItsLocksStartsWithFewRecords(version: Int16, isForwarded: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: isForwarded ? 3 : 1) { $0.hasSingleAddress = isForwarded }
+        try cluster.createQueue(records: 0)
+        let batch = KeyedBatch(changes: (0..<60).map { .init(key: "k", value: "\($0)") }, timestamp: SimulatedClock.epoch)
+        _ = try cluster.append(batch.encoded, on: 1).get()
+        try cluster.run(for: .seconds(1))
+        let worker = try ScriptedWorker(cluster, on: isForwarded ? 2 : 1)
+        (worker.version, worker.isStrict) = (version, false)
+        #expect(try worker.fetch(max: 50).count == (version == 1 ? 32 : 50))
+    }
+
+    @Test(arguments: [false, true]) func anAppendOrAReleaseEndsTheWaitForTheMinimumBytes(isRelease: Bool) throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 1)
+        let (holder, waiting) = (try ScriptedWorker(cluster), try ScriptedWorker(cluster))
+        try #require(try holder.fetch() == [0])
+        let pending = waiting.beginFetch(waitMilliseconds: 30000, minBytes: 2)
+        try cluster.run(for: .milliseconds(100))
+        try #require(pending.result == nil)
+        if isRelease { try holder.acknowledge([0], .release) } else { try cluster.appendRecords(1) }
+        try cluster.run(for: .milliseconds(300))
+        #expect(pending.result?.offsets == [isRelease ? 0 : 1])
+    }
+
     @Test func theBacklogOfOneKeyCountsTowardsTheMinimumBytes() throws {
         // The key's queue has four records, and the rest are read again.
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 64 }
