@@ -53,7 +53,7 @@ struct DeleteTopicsHandler: RequestHandler {
             : message.topicNames.map { name in
                 .with { $0.name = name }
             }
-        guard cluster.settings[BrokerConfigs.deleteTopicEnable], ClusterWideSettings(cluster.metadata).allowsTopicDeletion else {
+        guard cluster.allowsTopicDeletion else {
             let code: ErrorCode = request.version >= 3 ? .topicDeletionDisabled : .invalidRequest
             return Self.respond(asked.map { Self.failure($0, OperationError(.deletionDisabled), code) }, request)
         }

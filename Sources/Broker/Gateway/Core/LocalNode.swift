@@ -44,6 +44,9 @@ package final class LocalNode: Sendable {
     /// Whether the cluster has tiered storage, even if this node lacks the setting.
     package func hasArchive(in image: MetadataImage) -> Bool { environment.archive != nil || ClusterWideSettings(image).hasArchive }
 
+    /// Whether other nodes have tiered storage, but this one lacks the setting.
+    package func lacksArchive(in image: MetadataImage) -> Bool { environment.archive == nil && hasArchive(in: image) }
+
     /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
     package func authorization(in image: MetadataImage) -> Authorizer.Settings? {
         guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }

@@ -32,7 +32,7 @@ struct SettingProblems: ProblemSource {
                     "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
                     remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
         }
-        if localNode.environment.archive == nil, ClusterWideSettings(image).hasArchive {
+        if localNode.lacksArchive(in: image) {
             problems.append(
                 .init(
                     .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",

@@ -40,6 +40,9 @@ package final class ClusterState {
     /// The broker settings that are in force on this node.
     package var settings: BrokerSettings { localNode.settings(in: metadata) }
 
+    /// Whether `delete.topic.enable` is true on every node. This node's own value counts even before it is registered.
+    package var allowsTopicDeletion: Bool { settings[BrokerConfigs.deleteTopicEnable] && ClusterWideSettings(metadata).allowsTopicDeletion }
+
     /// The newest published metadata, as consumer groups read it.
     package var groupCatalog: any GroupCatalog {
         if let catalog, catalog.version == metadataCell.version { return catalog }

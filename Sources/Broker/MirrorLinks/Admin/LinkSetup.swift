@@ -176,11 +176,9 @@ struct LinkSetup {
         func add(_ code: FindingCode, _ text: String, _ names: [String], _ remedy: String, as severity: MirrorFinding.Severity? = nil) {
             if !names.isEmpty { findings.append(MirrorFinding(code, "\(text): \(Phrase.list(names))", remedy: remedy, as: severity)) }
         }
-        let mayDelete =
-            context.gateway.cluster.settings[BrokerConfigs.deleteTopicEnable] && ClusterWideSettings(context.image).allowsTopicDeletion
         if !deletesTopics {
             add(.topicsMirrored, "some topics are still mirrors", mirrors.map(\.name), "Promote them, or add --delete-topics")
-        } else if !mayDelete {
+        } else if !context.gateway.cluster.allowsTopicDeletion {
             add(.topicsMirrored, "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
         }
         let busy = topics.filter { topic in
