@@ -1,0 +1,143 @@
+import Environment
+import Journal
+import Raft
+import SimulatedDisk
+import Testing
+
+/// The journal bounds its size by recycling segments and by asking for checkpoints.
+@Suite struct JournalSpaceTests {
+    private let group = RaftGroupID(7)
+
+    private func batch(_ id: UInt64?, _ fill: (inout JournalBatch) -> Void) -> JournalBatch {
+        var batch = JournalBatch(core: 0, id: id, priority: .bulk)
+        fill(&batch)
+        return batch
+    }
+
+    @Test func segmentsAreRecycledWhenNothingLivesInThem() throws {
+        let disk = SimulatedDisk(seed: 14)
+        var limits = JournalLimits()
+        limits.segmentBytes = 10_000
+        let opened = try JournalTests.open(disk, limits: limits)
+        for index in 1...200 as ClosedRange<UInt64> {
+            try opened.journal.submit(
+                batch(index) {
+                    $0.append(group, [JournalTests.entry(index, 1, String(repeating: "x", count: 1000))])
+                    if index > 5 { $0.release(group, through: JournalTests.position(index - 5)) }
+                })
+            opened.lane.drain()
+        }
+        let statistics = opened.journal.statistics
+        #expect(statistics.segments <= 3)
+        #expect(statistics.segmentsRecycled > 10)
+        #expect(try disk.list("journal").count <= 5)
+        #expect(disk.usedBytes < 60_000)
+        let found = try JournalTests.open(disk.crash(), limits: limits).groups[group]
+        #expect(found?.entries.map(\.index.rawValue) == [196, 197, 198, 199, 200])
+    }
+
+    @Test func anIdleGroupDoesNotPinOldSegments() throws {
+        let disk = SimulatedDisk(seed: 15)
+        var limits = JournalLimits()
+        limits.segmentBytes = 10_000
+        limits.uncheckpointedBytesMax = 30_000
+        limits.totalBytesMax = 60_000
+        let opened = try JournalTests.open(disk, limits: limits)
+        let idle = RaftGroupID(9)
+        let state = HardState(term: Term(4), vote: VoterID(node: NodeID(1), directory: 5))
+        try opened.journal.submit(
+            batch(1000) {
+                $0.setHardState(idle, state)
+                $0.append(idle, (1...5).map { JournalTests.entry($0, 4) })
+                $0.release(idle, through: JournalTests.position(2, 4))
+            })
+        for index in 1...300 as ClosedRange<UInt64> {
+            try opened.journal.submit(
+                batch(index) {
+                    $0.append(group, [JournalTests.entry(index, 1, String(repeating: "x", count: 1000))])
+                    if index > 5 { $0.release(group, through: JournalTests.position(index - 5)) }
+                })
+            opened.lane.drain()
+        }
+        #expect(opened.journal.statistics.totalBytes <= 60_000)
+        #expect(opened.journal.statistics.bytesReappended > 0)
+        let found = try #require(try JournalTests.open(disk.crash(), limits: limits).groups[idle])
+        #expect(found.hardState == state)
+        #expect(found.released == JournalTests.position(2, 4))
+        #expect(found.entries == (3...5).map { JournalTests.entry($0, 4) })
+    }
+
+    @Test func aFewEntriesInEachOfVeryManyGroupsNeedNoCheckpoint() throws {
+        var limits = JournalLimits()
+        limits.uncheckpointedEntriesMax = 10_000
+        let opened = try JournalTests.open(SimulatedDisk(seed: 22), limits: limits)
+        let groups = (1...12_000 as ClosedRange<UInt64>).map { RaftGroupID($0) }
+        // The 2,000 further groups raise the limit to 30,000.
+        for index in 1...3 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { for group in groups { $0.append(group, [JournalTests.entry(index, 1)]) } })
+            opened.lane.drain()
+            #expect(opened.client.takeWanted() == (index < 3 ? [] : [Array(groups[..<256])]))
+        }
+    }
+
+    @Test func groupsWithMostEntriesAreNamedForACheckpointWhenThereAreTooMany() throws {
+        var limits = JournalLimits()
+        limits.uncheckpointedEntriesMax = 100
+        let opened = try JournalTests.open(SimulatedDisk(seed: 21), limits: limits)
+        // Groups 1...9 have ten entries each, group 10 has eleven, of which one is overwritten.
+        for index in 1...9 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { $0.append(RaftGroupID(index), (1...10).map { JournalTests.entry($0, 1) }) })
+        }
+        try opened.journal.submit(batch(10) { $0.append(RaftGroupID(10), (1...10).map { JournalTests.entry($0, 1) }) })
+        opened.lane.drain()
+        #expect(opened.client.takeWanted() == [], "the limit may be reached")
+        try opened.journal.submit(batch(11) { $0.append(RaftGroupID(10), (10...12).map { JournalTests.entry($0, 2) }) })
+        for index in 12...40 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { $0.release(RaftGroupID(77), through: JournalTests.position(index)) })
+            opened.lane.drain()
+        }
+        // 102 entries; back to 75 takes 27: group 10 and the first two of the others.
+        let wanted = try #require(opened.client.takeWanted().first)
+        #expect(wanted == [RaftGroupID(10), RaftGroupID(1), RaftGroupID(2)])
+        try opened.journal.submit(
+            batch(50) {
+                $0.release(RaftGroupID(10), through: LogPosition(index: LogIndex(11), term: Term(2)))
+                for group in wanted.dropFirst() { $0.release(group, through: JournalTests.position(10)) }
+            })
+        opened.lane.drain()
+        _ = opened.client.takeWanted()
+        for index in 60...100 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { $0.release(RaftGroupID(77), through: JournalTests.position(index)) })
+            opened.lane.drain()
+        }
+        #expect(opened.client.takeWanted() == [])
+    }
+
+    @Test func groupsThatPinOldSegmentsAreNamedForACheckpoint() throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = 10_000
+        limits.uncheckpointedBytesMax = 20_000
+        limits.reappendBytesMax = 100
+        let opened = try JournalTests.open(SimulatedDisk(seed: 16), limits: limits)
+        for index in 1...18 as ClosedRange<UInt64> {
+            try opened.journal.submit(
+                batch(index) { $0.append(RaftGroupID(index), [JournalTests.entry(1, 1, String(repeating: "x", count: 1000))]) })
+        }
+        opened.lane.drain()
+        #expect(opened.client.takeWanted() == [])
+        for index in 19...24 as ClosedRange<UInt64> {
+            try opened.journal.submit(
+                batch(index) { $0.append(RaftGroupID(index), [JournalTests.entry(1, 1, String(repeating: "x", count: 1000))]) })
+            opened.lane.drain()
+        }
+        let reported = opened.client.takeWanted()
+        #expect(reported.count == 1, "once, until it is looked again")
+        let wanted = try #require(reported.last)
+        #expect(!wanted.isEmpty)
+        #expect(wanted == (1...UInt64(wanted.count)).map { RaftGroupID($0) })
+        try opened.journal.submit(batch(100) { for group in wanted { $0.release(group, through: JournalTests.position(1)) } })
+        opened.lane.drain()
+        #expect(opened.journal.uncheckpointedBytes < 20_000)
+        #expect(opened.client.takeWanted() == [])
+    }
+}
