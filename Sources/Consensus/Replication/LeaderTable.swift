@@ -26,6 +26,7 @@ public final class LeaderTable: Sendable {
 
     private struct State {
         var version: UInt64 = 0
+        var highestTerm = Term.zero
         var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
         /// Nodes that this node no longer hears from.
         var lost: Set<NodeID> = [] { didSet { version += 1 } }
@@ -64,6 +65,7 @@ public final class LeaderTable: Sendable {
             let known = state.leaders[group]
             if let known, known.term > leader.term || known == leader { return false }
             state.leaders[group] = leader
+            state.highestTerm = Swift.max(state.highestTerm, leader.term)
             if let known, known.node != leader.node { last = state.release(from: known.node) }
             return true
         }
@@ -153,6 +155,9 @@ public final class LeaderTable: Sendable {
         }
         if let last { replaced(last.0, last.groups) }
     }
+
+    /// The highest term that was announced for any group.
+    public var highestTermOfAll: Term { state.withLock { $0.highestTerm } }
 
     /// Changes whenever a group may have gained or lost its leader.
     public var version: UInt64 { state.withLock { $0.version } }

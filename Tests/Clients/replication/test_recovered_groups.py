@@ -31,7 +31,6 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
             return bool(worker.values)
 
         until("the worker gets a record", is_working, pause=0.5)
-        worker.close()
         # These offsets have no leader epoch, so no consumer could notice that their records are lost.
         for group in ("stopped", "running"):
             first.martlet("groups", "reset-offsets", group, "--topic", "mail", "--to-offset", "1", "--create", "--execute")
@@ -51,6 +50,4 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
         for group in ("stopped", "running"):
             assert first.martlet("consume", "mail", "--group", group).startswith("first\nsecond\n")
 
-        successor = Worker("java", first.address, "mailers", "mail")
-        stack.callback(successor.kill)
-        until("the share group gets the new records", lambda: set(successor.values) == {"first", "second"}, timeout=120)
+        until("the connected worker gets the new records", lambda: set(worker.values) == {"lost", "first", "second"}, timeout=120)

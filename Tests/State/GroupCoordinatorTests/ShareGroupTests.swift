@@ -18,11 +18,12 @@ struct ShareGroupTests {
         host.metadata.create("t", partitions: 3)
     }
 
-    @discardableResult private func heartbeat(_ id: String, epoch: Int32 = 0) throws -> ShareGroupHeartbeatResponse {
+    @discardableResult
+    private func heartbeat(_ id: String, epoch: Int32 = 0, followsRecovery: Bool = false) throws -> ShareGroupHeartbeatResponse {
         var request = ShareGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = ("g", id, epoch) }
         (request.rackId, request.subscribedTopicNames) = (nil, epoch == 0 ? ["t"] : nil)
         let answer = Answer<ShareGroupHeartbeatResponse>()
-        host.perform { $0.share.heartbeats.heartbeat(request, from: client, reply: answer.reply, &$1) }
+        host.perform { $0.share.heartbeats.heartbeat(request, from: client, followsRecovery: followsRecovery, reply: answer.reply, &$1) }
         return try #require(answer.value)
     }
 
@@ -85,6 +86,18 @@ struct ShareGroupTests {
         try heartbeat("a")
         let audited: [ShareStateJob.Action] = respond().flatMap(\.steps).map(\.action)
         #expect(audited == Array(repeating: .initialize(startOffset: 0), count: 3))
+    }
+
+    @Test func aHeartbeatAfterARecoveryRecreatesLostStateWithoutWaitingForTheRegularAudit() throws {
+        try start("a")
+        host.advance(.seconds(3))
+        try heartbeat("a")
+        #expect(respond().isEmpty)
+        try heartbeat("a", followsRecovery: true)
+        let audited: [ShareStateJob.Action] = respond().flatMap(\.steps).map(\.action)
+        #expect(audited == Array(repeating: .initialize(startOffset: 0), count: 3))
+        try heartbeat("a", followsRecovery: true)
+        #expect(respond().isEmpty, "the heartbeats of many members share one audit")
     }
 
     @Test(arguments: [false, true]) func anEmptyGroupGetsStateInAddedPartitions(changesLeader: Bool) throws {

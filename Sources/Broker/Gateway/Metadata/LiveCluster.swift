@@ -12,6 +12,9 @@ package final class LiveCluster: Sendable {
     private let peerTable: PeerTable
     private let peerVoters: PeerVoters
 
+    /// How far further elections and recoveries may take the term of a recovery ahead of the clock.
+    private static let termLeadMax: UInt64 = 200
+
     init(seenBy own: NodeID, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
         (self.own, leaderTable, syncTable, peerTable, peerVoters) = (own, leaders, sync, nodes, voters)
     }
@@ -34,6 +37,12 @@ package final class LiveCluster: Sendable {
 
     /// The replicas that their leaders have reported as lagging.
     package var sync: SyncTable.View { syncTable.view }
+
+    /// Whether any Raft group has had an unclean election in the last few minutes. Its term then is close to the minutes since 1970.
+    package func hasJustRecovered(at time: WallTime) -> Bool {
+        let (highest, minutes) = (leaderTable.highestTermOfAll.rawValue, Term(afterLossAt: time).rawValue)
+        return highest > 0 && highest >= minutes && highest - minutes <= Self.termLeadMax
+    }
 
     // MARK: - Other nodes
 

@@ -56,7 +56,11 @@ extension Route {
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
         },
         Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
-        Route { ShareGroupHeartbeatHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
+        Route {
+            ShareGroupHeartbeatHandler(
+                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate, liveCluster: $0.shared.liveCluster
+            )
+        },
 
         // Consumer groups
         Route {

@@ -12,12 +12,14 @@ package struct ShareHeartbeats {
     let table: ShareGroupTable
     let keeper: ShareStateKeeper
 
+    /// - Parameter followsRecovery: whether a partition may just have lost the group's state in an unclean election.
     package func heartbeat(
-        _ request: ShareGroupHeartbeatRequest, from client: GroupClient, reply: @escaping Reply<ShareGroupHeartbeatResponse>,
-        _ decision: inout GroupDecision
+        _ request: ShareGroupHeartbeatRequest, from client: GroupClient, followsRecovery: Bool = false,
+        reply: @escaping Reply<ShareGroupHeartbeatResponse>, _ decision: inout GroupDecision
     ) {
         do throws(MemberRefusal) {
             if let problem = problem(with: request) { throw MemberRefusal(.invalidRequest, problem) }
+            if followsRecovery { keeper.hastenAudit(of: request.groupId) }
             var response = request.memberEpoch < 0 ? try leave(request, &decision) : try serve(request, from: client, &decision)
             response.errorMessage = nil
             // A response that changes nothing does no harm when it comes from a deposed coordinator.

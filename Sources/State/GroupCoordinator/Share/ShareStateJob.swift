@@ -63,8 +63,10 @@ struct ShareUpkeep {
     var checkedVersion: UInt64?
     /// When to repeat the steps that have failed.
     var retryAt: Instant?
-    /// When to confirm the state of all subscribed partitions again. An unclean election can lose it.
-    var auditAt = Instant.origin
+    /// When the leaders were last asked to confirm the state of all subscribed partitions. An unclean election can lose it.
+    var auditedAt: Instant?
+    /// Whether there may have been an unclean election since then.
+    var isAuditUrgent = false
     /// A topic whose leaders had no room for the group in the last job.
     var rejectedTopic: String?
     let timer = TimerSlot()

@@ -10,6 +10,7 @@ package final class ShareStateKeeper {
     private static let requestsMax = 16
     private static let retryPause: Duration = .milliseconds(500)
     private static let auditInterval: Duration = .seconds(60)
+    private static let auditIntervalAfterRecovery: Duration = .seconds(2)
     /// The host gives up sooner. This covers an effect that was dropped.
     private static let jobTimeout: Duration = .seconds(15)
     /// How long a new coordinator waits for its metadata to catch up. Only a recovery from a lost majority can keep it behind for good.
@@ -88,6 +89,9 @@ package final class ShareStateKeeper {
         wake(group, at: now)
     }
 
+    /// Shortens the wait for the group's next audit. Its members get no records from a partition that has lost its state until then.
+    func hastenAudit(of name: String) { table.live[name]?.upkeep.isAuditUrgent = true }
+
     /// Concludes the group's job if it has ended, and starts the next one that is due.
     func advance(_ group: LiveShareGroup, _ decision: inout GroupDecision) {
         let now = decision.now
@@ -103,10 +107,11 @@ package final class ShareStateKeeper {
             let steps = prepare(request.change, in: group, &decision)
             return start(steps, of: group, isRequested: true, &decision)
         }
-        let isAudit = group.upkeep.auditAt <= now
+        let interval = group.upkeep.isAuditUrgent ? Self.auditIntervalAfterRecovery : Self.auditInterval
+        let isAudit = group.upkeep.auditedAt.map { $0 + interval <= now } ?? true
         if isAudit || group.upkeep.checkedVersion != catalog.version || group.upkeep.retryAt.map({ $0 <= now }) ?? false {
             (group.upkeep.checkedVersion, group.upkeep.retryAt) = (catalog.version, nil)
-            if isAudit { group.upkeep.auditAt = now + Self.auditInterval }
+            if isAudit { (group.upkeep.auditedAt, group.upkeep.isAuditUrgent) = (now, false) }
             let steps = prepareUpkeep(of: group, catalog, isAudit: isAudit, &decision)
             if !steps.isEmpty { return start(steps, of: group, isRequested: false, &decision) }
         }

@@ -94,12 +94,21 @@ import Testing
         let refused = try elect(refusesEmptyRestart: true)
         #expect(refused.errorCode == .eligibleLeadersNotAvailable && refused.restartsEmpty)
         try cluster.advance(by: .seconds(1))
+        func notices(after delay: Int64 = 0) -> Int {
+            cluster.members.values.count { member in
+                let time = WallTime(milliseconds: member.node.environment.clock.wallTime.milliseconds + delay)
+                return member.node.gateway.liveCluster.hasJustRecovered(at: time)
+            }
+        }
+        #expect(notices() == 0)
         let accepted = try elect(refusesEmptyRestart: false)
         #expect(accepted.errorCode.isNone && accepted.restartsEmpty)
         let gateway = try #require(cluster.members[1]).node.gateway
         let partition = try #require(gateway.metadata.current.partition("t", 0))
         let epoch = try #require(gateway.leaders.leader(of: partition.group)).term.leaderEpoch
         #expect((0..<epoch).contains(accepted.lostEpoch))
+        try cluster.run(until: "every node notices the recovery") { notices() == 3 }
+        #expect(notices(after: 600_000) == 0)
     }
 
     @Test func aShareGroupWithoutAStartOffsetStartsAtTheFirstRecordAfterAnUncleanElection() throws {

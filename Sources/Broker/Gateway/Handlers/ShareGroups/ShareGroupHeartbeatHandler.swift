@@ -21,6 +21,7 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
     let gate: GroupGate
+    let liveCluster: LiveCluster
 
     static func admit(_ message: inout ShareGroupHeartbeatRequest, for access: Access) -> Admission<ShareGroupHeartbeatResponse> {
         guard access.allows(.read, on: .group, message.groupId) else { return .refused(failure(.groupAuthorizationFailed)) }
@@ -45,8 +46,9 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
         let client = isLeave ? request.groupSession.client : disconnects.noteMember(message.memberId, of: message.groupId, on: request)
         if isLeave { disconnects.forgetMembers([message.memberId], of: message.groupId, in: request.groupSession) }
         // A closing client sends its leave once, so it is served even if the connection has closed.
-        coordinatorClient.onGroup(message.groupId, for: isLeave ? nil : request) { groups, reply, decision in
-            groups.share.heartbeats.heartbeat(message, from: client, reply: reply, &decision)
+        coordinatorClient.onGroup(message.groupId, for: isLeave ? nil : request) { [liveCluster] groups, reply, decision in
+            let followsRecovery = liveCluster.hasJustRecovered(at: decision.wallTime)
+            groups.share.heartbeats.heartbeat(message, from: client, followsRecovery: followsRecovery, reply: reply, &decision)
         } done: { (result: Result<ShareGroupHeartbeatResponse, CoordinatorError>) in
             switch result {
             case .success(let response): request.respond(response)
