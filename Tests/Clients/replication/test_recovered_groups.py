@@ -3,6 +3,7 @@
 import contextlib
 import re
 from collections.abc import Callable
+from datetime import UTC, datetime
 
 import pytest
 from confluent_kafka import Consumer
@@ -34,6 +35,7 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
         # These offsets have no leader epoch, so no consumer could notice that their records are lost.
         for group in ("stopped", "running"):
             first.martlet("groups", "reset-offsets", group, "--topic", "mail", "--to-offset", "1", "--create", "--execute")
+        before = datetime.now(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
         member = Consumer({"bootstrap.servers": first.address, "group.id": "running", "session.timeout.ms": 120_000, "log_level": 0})
         with contextlib.closing(member):
             member.subscribe(["other"])
@@ -49,5 +51,9 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
         first.martlet(*remedy.split())
         for group in ("stopped", "running"):
             assert first.martlet("consume", "mail", "--group", group).startswith("first\nsecond\n")
+        # The history still has offset 1, which now follows a record that the group had not read then.
+        for rewind in (["undo-reset", "stopped"], ["reset-offsets", "stopped", "--to-commit-of", before]):
+            assert "a recovery may have given the offsets from 0 on" in first.martlet("groups", *rewind, "--execute")
+            assert first.martlet("consume", "mail", "--group", "stopped").startswith("first\nsecond\n")
 
         until("the connected worker gets the new records", lambda: set(worker.values) == {"lost", "first", "second"}, timeout=120)

@@ -24,6 +24,19 @@ struct OffsetTimelineTests {
         #expect(found == [nil, 10, 10, 20, 25, 25, 0, 0, 7])
     }
 
+    /// A sample has the time of the group's last commit in any partition, which may be after a recovery.
+    @Test func anOffsetThatDidNotMoveKeepsTheTimeOfItsFirstSample() {
+        let entries = [entry(.sample, at: 100, 10), entry(.sample, at: 200, 10), entry(.reset, at: 400, 10, since: 100, new: 3)]
+        let timeline = timeline(entries, now: entry(.current, at: 900, 10, since: 600))
+        let times: [Int64?] = [200, 400, 600].map { timeline.commits(by: $0)[place]?.atMs }
+        #expect(times == [100, 400, 600])
+    }
+
+    @Test func onlyARecoveryFromTheMinuteOfACommitOnLowersIt() {
+        let epochs: [Int32] = [600_000, 659_999, 660_000].map(OffsetRewind.lastEpoch(beforeRecoveriesAfter:))
+        #expect(epochs == [9, 9, 10])
+    }
+
     @Test func offsetsOfADeletedTopicAreNeverRestored() {
         var entries = [entry(.sample, at: 100, 10), entry(.reset, at: 150, 10, since: 100, new: 5)]
         for index in entries.indices { entries[index].partitions[0].isTopicDeleted = true }

@@ -1,6 +1,5 @@
 import DisplayText
 package import KafkaClient
-import KafkaMessages
 import KafkaProtocol
 
 /// Lowers the committed offsets that are past the records which a recovery has kept.
@@ -83,17 +82,8 @@ package struct LostOffsets {
     /// Not the log end, because producers may have written since the recovery.
     private mutating func end(of place: TopicPartition, epoch: Int32) async throws(KafkaClientError) -> Int64 {
         if let end = ends[place] { return end }
-        let partition = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with {
-            ($0.partition, $0.leaderEpoch) = (place.partition, epoch)
-        }
-        let request = OffsetForLeaderEpochRequest.with { $0.topics = [.with { ($0.topic, $0.partitions) = (place.topic, [partition]) }] }
-        let end = try await client.retrying { [client] () async throws(KafkaClientError) -> Int64 in
-            let leader = try await client.topic(place.topic).partitions.first { $0.index == place.partition }?.leader ?? -1
-            guard leader >= 0 else { throw .refused(.leaderNotAvailable, about: "\(place)", detail: nil) }
-            let result = try await client.send(request, to: .node(leader)).topics.first?.partitions.first
-            try result?.errorCode.require("\(place)", nil)
-            guard let end = result?.endOffset, end >= 0 else { throw .invalid("\(place) does not report where its lost epoch ends") }
-            return end
+        guard let end = try await EpochEnds.read([place: epoch], client)[place] else {
+            throw .invalid("\(place) does not report where its lost epoch ends")
         }
         ends[place] = end
         return end

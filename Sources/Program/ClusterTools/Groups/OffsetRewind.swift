@@ -51,6 +51,7 @@ package struct OffsetRewind {
         }
         if !missing.isEmpty, plan.isEmpty || only != nil { throw Self.topicDeleted(missing, since: what) }
         if plan.isEmpty { throw .invalid("\(what) has no offsets of those partitions") }
+        try await lowerLostOffsets(committedAt: rows.reduce(into: [:]) { $0[$1.place] = $1.committedAtMs }, starts: starts, client)
     }
 
     /// Plans to return to the last known commits at or before `time`.
@@ -79,6 +80,37 @@ package struct OffsetRewind {
         }
         plan = try PlannedOffset.plan(
             places, to: .each(wanted), committed: committed.mapValues { GroupOffset(offset: $0) }, starts: starts, ends: ends)
+        try await lowerLostOffsets(committedAt: timeline.commits(by: time).mapValues(\.atMs), starts: starts, client)
+    }
+
+    /// The highest leader epoch that cannot belong to a recovery after `time`. The epoch of a recovery is at least the minutes since 1970.
+    static func lastEpoch(beforeRecoveriesAfter time: Int64) -> Int32 { Int32(clamping: max(0, time / 60_000 - 1)) }
+
+    /// New records reuse the offsets that a recovery has lost, so a commit from before it must not lie past the records that it kept.
+    /// A commit from the first minutes after a recovery looks the same. It is lowered too, which repeats records but skips none.
+    private mutating func lowerLostOffsets(
+        committedAt times: [TopicPartition: Int64], starts: [TopicPartition: Int64], _ client: KafkaClient
+    ) async throws(KafkaClientError) {
+        let places = Set(plan.map { TopicPartition($0.topic, $0.partition) })
+        let names = Set(places.map(\.topic)).sorted()
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: names) }
+        var epochs: [TopicPartition: Int32] = [:]
+        for topic in view.topics {
+            for partition in topic.partitions {
+                let place = TopicPartition(topic.name, partition.index)
+                guard places.contains(place), let time = times[place] else { continue }
+                let epoch = Self.lastEpoch(beforeRecoveriesAfter: time)
+                // A single-address listener reports no epochs.
+                if partition.leaderEpoch < 0 || partition.leaderEpoch > epoch { epochs[place] = epoch }
+            }
+        }
+        let ends = try await EpochEnds.read(epochs, client)
+        for (index, row) in plan.enumerated() {
+            let place = TopicPartition(row.topic, row.partition)
+            guard let end = ends[place], case let kept = max(end, starts[place] ?? 0), kept < row.new else { continue }
+            plan[index].new = kept
+            plan[index].note = "a recovery may have given the offsets from \(kept) on to other records"
+        }
     }
 
     private static func topicDeleted(_ places: [TopicPartition], since what: String) -> KafkaClientError {

@@ -116,14 +116,21 @@ package struct OffsetTimeline: Sendable {
     /// For each partition, the last known offset that was committed at or before `time`, unless it was deleted by then.
     /// - Parameter ofDeletedTopics: true for only the topics that have been deleted since, and false for only the others.
     package func offsets(committedBy time: Int64, ofDeletedTopics: Bool = false) -> [TopicPartition: Int64] {
-        var offsets: [TopicPartition: Int64] = [:]
+        commits(by: time, ofDeletedTopics: ofDeletedTopics).mapValues(\.offset)
+    }
+
+    /// The same offsets, each with the earliest time since which the group is known to have kept it.
+    func commits(by time: Int64, ofDeletedTopics: Bool = false) -> [TopicPartition: (offset: Int64, atMs: Int64)] {
+        var commits: [TopicPartition: (offset: Int64, atMs: Int64)] = [:]
         for entry in entries + [current] {
             for row in entry.partitions where row.isTopicDeleted == ofDeletedTopics {
-                if let committed = row.committed, let at = row.committedAtMs, at <= time { offsets[row.place] = committed }
-                if entry.kind.isEvent, entry.atMs <= time { offsets[row.place] = row.new }
+                if let committed = row.committed, let at = row.committedAtMs, at <= time, commits[row.place]?.offset != committed {
+                    commits[row.place] = (committed, at)
+                }
+                if entry.kind.isEvent, entry.atMs <= time { commits[row.place] = row.new.map { ($0, entry.atMs) } }
             }
         }
-        return offsets
+        return commits
     }
 
     package static func text(of time: Int64) -> String {
