@@ -1,5 +1,6 @@
 """A restored share group continues with the records that were unfinished, and keeps its dead letters."""
 
+import json
 from collections.abc import Callable
 
 import pytest
@@ -42,3 +43,14 @@ def test_only_the_waiting_record_comes_again_and_dead_letters_survive(new_node: 
     new.martlet("groups", "configure", "workers", "--config=share.retry.backoff.ms=0")
     write(new, "jobs", [b"new"])
     assert sorted(work(new, "java", lambda worker: {"retry", "new"} <= set(worker.values))) == [("new", 1), ("retry", 2)]
+
+
+def test_an_automatically_created_dead_letter_topic_is_tiered_like_its_queue(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    node = archiving_node(new_node, store.endpoint, {**CONFIG, "errors.deadletterqueue.auto.create.topics.enable": "true"})
+    node.martlet("topics", "create", "jobs", "--partitions", "1", "--config", "remote.storage.enable=true")
+    settings = ("--config=share.auto.offset.reset=earliest", "--config=errors.deadletterqueue.topic.name=dlq.jobs")
+    node.martlet("groups", "configure", "workers", *settings)
+    assert "dlq.jobs" not in node.martlet("topics", "list")
+    write(node, "jobs", [b"bad"])
+    work(node, "librdkafka", lambda worker: "dlq.jobs" in node.martlet("topics", "list"))
+    assert json.loads(node.martlet("topics", "describe", "dlq.jobs", "-o", "json"))["configs"]["remote.storage.enable"] == "true"

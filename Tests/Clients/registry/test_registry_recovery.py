@@ -1,6 +1,7 @@
 """Schemas survive what records survive, and the id of a lost schema is not given to another."""
 
 import os
+import re
 import shutil
 import struct
 from collections.abc import Callable
@@ -126,3 +127,24 @@ def test_a_node_without_the_registry_does_not_delete_its_topic(new_cluster: Call
         response = wire.call(20, 0, struct.pack(">i", 1) + string(TOPIC) + struct.pack(">i", 30_000))
         assert response.array(lambda: (response.string(), response.i16())) == [(TOPIC, KafkaError.INVALID_REQUEST)]
     assert ids(first) == [kept]
+
+
+def test_no_schema_is_registered_until_those_that_a_restore_left_out_are_restored(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    old = archiving_node(new_node, store.endpoint, {**CONFIG, **REGISTRY})
+    old.martlet("topics", "create", "t", "--partitions", "1", "--config", "remote.storage.enable=true")
+    kept = register(old, "t-value", record("kept"))
+    flush(old)
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, CONFIG)
+    with Wire(new.host, new.port) as wire:
+        assert wire.create_topic(TOPIC, configs={"cleanup.policy": "compact", "delete.retention.ms": "86400000", "remote.storage.enable": "false"}) == 0
+    restore(new, "t", "--accept-loss")
+    new.martlet("topics", "delete", TOPIC)
+    new.stop()
+    new.arguments += [f"--set={name}={value}" for name, value in IMPATIENT.items()]
+    new.start()
+    (remedy,) = until("the refusal names the restore", lambda: re.findall("`martlet archive restore (.+?)`", attempt(new, "early")["message"]))
+    restore(new, remedy)
+    assert until("a schema is registered", lambda: attempt(new, "new").get("id")) > kept
+    assert kept in ids(new)
