@@ -12,6 +12,17 @@ extension ReplicatedState {
         }
     }
 
+    /// The name of this kind's own Raft groups in an unclean election; nil if it is in partitions.
+    package var electionName: String? { if case .groups(let name, _) = contract.recovery { name } else { nil } }
+
+    /// The kind that an unclean election of a topic, or of an ``electionName``, recovers.
+    package init(electedAs name: String) { self = Self.allCases.first { $0.electionName == name } ?? Self(topic: name) }
+
+    /// The unclean elections that precede those of the partitions. The metadata is first, because a node must register its new data
+    /// directory there before it can take part in the others. Then each kind precedes those that it refers to, so that it has a leader
+    /// which can react to their loss.
+    package static let electionNames: [String] = ([.settings] + ordered.reversed().filter { $0 != .settings }).compactMap(\.electionName)
+
     /// The internal topics whose content this kind can refer to.
     package var prerequisiteTopics: [String] { contract.dependencies.compactMap(\.topicName) }
 }

@@ -1,31 +1,32 @@
+import ClusterMetadata
 import DisplayText
-package import KafkaClient
+import Environment
+import KafkaClient
 import KafkaProtocol
 
 /// Lowers the committed offsets that are past the records which a recovery has kept.
 ///
 /// New records get the lost offsets. A consumer that resumed from such a commit would skip them, unless it validates leader epochs.
-package struct LostOffsets {
+struct LostOffsets {
     /// The groups whose offsets were lowered, in order.
-    package private(set) var loweredGroups: [String] = []
+    private(set) var loweredGroups: [String] = []
     /// What the operator has to do for a partition, because a group may still skip its records.
-    package private(set) var problems: [TopicPartition: String] = [:]
+    private(set) var problems: [TopicPartition: String] = [:]
 
     private let client: KafkaClient
     private var lostEpochs: [TopicPartition: Int32] = [:]
     /// The offset of the first record after the recovery, where it is known already.
     private var ends: [TopicPartition: Int64] = [:]
 
-    package init(after outcomes: [RecoveryElection.Outcome], _ client: KafkaClient) async {
+    init(after outcomes: [RecoveryElection.Outcome], _ client: KafkaClient) async {
         self.client = client
-        let coordination: [String] = [RecoveryElection.metadata, RecoveryElection.groups, RecoveryElection.transactions]
-        for outcome in outcomes where outcome.error.isNone && !coordination.contains(outcome.place.topic) {
+        for outcome in outcomes where outcome.isRecovered && outcome.state.electionName == nil {
             lostEpochs[outcome.place] = outcome.lostEpoch
             if outcome.restartsEmpty { ends[outcome.place] = 0 }
         }
         guard !lostEpochs.isEmpty else { return }
         // A shard without a replica has no offsets, but the groups of the other shards cannot be listed while it has no leader.
-        guard !outcomes.contains(where: { $0.place.topic == RecoveryElection.groups && !$0.error.isNone }) else {
+        guard !outcomes.contains(where: { $0.state == .groups && !$0.isRecovered }) else {
             giveUp(because: "a group coordinator has no leader")
             return
         }

@@ -1,44 +1,56 @@
 import ClusterMetadata
+package import Environment
 package import KafkaClient
 import KafkaMessages
-package import KafkaProtocol
+import KafkaProtocol
 
 /// The unclean elections of `cluster recover`. Unlike Kafka's, they say what is lost, and restart nothing empty without consent.
 package struct RecoveryElection {
     package struct Outcome: Sendable {
+        package enum Status: Equatable, Sendable {
+            case recovered
+            /// A transaction coordinator has not confirmed that it aborted the transactions whose records may be lost.
+            case recoveredWithOpenTransactions
+            case failed(reason: String)
+
+            /// Nodes of all releases send a message with a success only to report open transactions.
+            init(_ error: ErrorCode, message: String?) {
+                let message = message?.isEmpty == false ? message : nil
+                if error.isNone {
+                    self = message == nil ? .recovered : .recoveredWithOpenTransactions
+                } else {
+                    self = .failed(reason: message ?? error.message)
+                }
+            }
+        }
+
         package var place: TopicPartition
-        package var error: ErrorCode
-        package var message: String?
-        /// Whether no replica is left. If there is an error, it has not restarted.
+        package var status: Status
+        /// Whether no replica is left. If the election has failed, it has not restarted.
         package var restartsEmpty: Bool
         /// The highest leader epoch that a lost record may have; nil if no offset gets another record, or the node does not say.
         var lostEpoch: Int32?
 
+        package var isRecovered: Bool { if case .failed = status { false } else { true } }
+        package var state: ReplicatedState { ReplicatedState(electedAs: place.topic) }
+
         /// What is lost if it restarts empty.
         package var contents: String {
-            switch place.topic {
-            case RecoveryElection.metadata: "all topics, users, ACLs and settings"
-            case RecoveryElection.groups: "the committed offsets and the members of its groups"
-            case RecoveryElection.transactions: "its transactional ids and their open transactions"
-            case RegistryTopic.name: "all schemas"
-            default: "all its records"
+            switch state.contract.recovery {
+            case .groups(_, let contents), .partitions(let contents): contents
+            case .withRecords: "all its records"
             }
         }
     }
 
-    /// Kafka's topic names for the metadata, the group coordinators and the transaction coordinators.
-    package static let metadata = "__cluster_metadata"
-    package static let groups = "__consumer_offsets"
-    package static let transactions = "__transaction_state"
-
     private let client: KafkaClient
     private let acceptsLoss: Bool
 
-    package init(_ client: KafkaClient, acceptsLoss: Bool) { (self.client, self.acceptsLoss) = (client, acceptsLoss) }
+    init(_ client: KafkaClient, acceptsLoss: Bool) { (self.client, self.acceptsLoss) = (client, acceptsLoss) }
 
     /// - Parameter partitions: by topic. For the three internal names, an empty list means all.
     /// - Returns: the outcomes of those that needed an election.
-    package func run(_ partitions: [String: [Int32]]) async throws(KafkaClientError) -> [Outcome] {
+    func run(_ partitions: [String: [Int32]]) async throws(KafkaClientError) -> [Outcome] {
         guard !partitions.isEmpty else { return [] }
         let request = ElectLeadersRequest.with { request in
             request.electionType = 1
@@ -57,7 +69,7 @@ package struct RecoveryElection {
         return response.replicaElectionResults.flatMap { topic in
             topic.partitionResult.filter { $0.errorCode != .electionNotNeeded }.map { result in
                 Outcome(
-                    place: TopicPartition(topic.topic, result.partitionId), error: result.errorCode, message: result.errorMessage,
+                    place: TopicPartition(topic.topic, result.partitionId), status: .init(result.errorCode, message: result.errorMessage),
                     restartsEmpty: result.restartsEmpty, lostEpoch: result.lostEpoch < 0 ? nil : result.lostEpoch)
             }
         }

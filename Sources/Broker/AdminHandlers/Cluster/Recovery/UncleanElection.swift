@@ -236,6 +236,7 @@ final class UncleanElection {
             return made(.eligibleLeadersNotAvailable, text)
         }
         guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
+        // The command takes any message with a success for this one (`RecoveryElection.Outcome.Status`).
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }
 }

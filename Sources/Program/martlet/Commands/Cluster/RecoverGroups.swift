@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClusterMetadata
 import ClusterTools
 import DisplayText
+import Environment
 import KafkaClient
 import KafkaProtocol
 
@@ -60,10 +62,8 @@ struct RecoverGroups: AsyncParsableCommand {
         }
     }
 
-    private static let metadata = RecoveryElection.metadata
-    private static let transactions = RecoveryElection.transactions
-    /// The transaction coordinators come first, because the later elections have them abort transactions.
-    private static let coordinators = [transactions, RecoveryElection.groups]
+    private static let metadata = ReplicatedState.settings.electionName ?? ""
+    private static let transactions = ReplicatedState.producers.electionName ?? ""
 
     func validate() throws {
         if !restored.isEmpty, !topic.isEmpty { throw ValidationError("--restored applies to a whole data directory: omit --topic") }
@@ -148,35 +148,22 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func recover(_ client: KafkaClient) async throws -> [Place] {
-        let election = RecoveryElection(client, acceptsLoss: acceptLoss)
-        var outcomes: [RecoveryElection.Outcome] = []
-        // Recover in order. The nodes must register their new identities in the metadata before they can take part in the other groups.
-        if topic.isEmpty {
-            outcomes = try await election.run([Self.metadata: []])
-            guard outcomes.allSatisfy(\.error.isNone) else { return outcomes.map { Self.place(of: $0) } }
-            // A node that was waiting for the recovery serves this request only once it has replayed the metadata.
-            _ = try await client.moves()
-            for name in Self.coordinators { outcomes += try await election.run([name: []]) }
-        }
-        let orphans = Dictionary(grouping: try await orphans(client), by: \.topic)
-        outcomes += try await election.run(orphans.mapValues { $0.map(\.partition) })
-        let offsets = await LostOffsets(after: outcomes, client)
-        for group in offsets.loweredGroups {
+        var recovery = ClusterRecovery(client, acceptsLoss: acceptLoss)
+        let hasMetadata = topic.isEmpty ? try await recovery.recoverCoordination() : true
+        if hasMetadata { try await recovery.recover(try await orphans(client)) }
+        for group in recovery.loweredGroups {
             Console.note("group \(group): its committed offsets were past the remaining records, and were lowered to their end")
         }
-        return outcomes.map { Self.place(of: $0, offsetProblem: offsets.problems[$0.place]) }
+        return recovery.outcomes.map { Self.place(of: $0, problems: recovery.problems[$0.place] ?? []) }
     }
 
-    private static func place(of outcome: RecoveryElection.Outcome, offsetProblem: String? = nil) -> Place {
-        let message: String? = outcome.message?.isEmpty == false ? outcome.message : nil
-        var place = Place(name: "\(outcome.place)", isRecovered: outcome.error.isNone)
+    private static func place(of outcome: RecoveryElection.Outcome, problems: [String]) -> Place {
+        var place = Place(name: "\(outcome.place)", isRecovered: outcome.isRecovered)
         if outcome.restartsEmpty { place.loses = outcome.contents }
-        if place.isRecovered {
-            let problems: [String] = [message.map { String($0.trimmingPrefix("recovered, but ")) }, offsetProblem].compactMap(\.self)
-            place.problem = problems.isEmpty ? nil : problems.joined(separator: "; ")
-        } else {
-            let reason: String = message ?? outcome.error.message
+        if case .failed(let reason) = outcome.status {
             place.problem = outcome.restartsEmpty ? "\(reason): restarting it empty loses \(outcome.contents)" : reason
+        } else if !problems.isEmpty {
+            place.problem = problems.joined(separator: "; ")
         }
         return place
     }

@@ -1,4 +1,5 @@
 import ArchiveFormat
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
@@ -21,7 +22,7 @@ struct DrillRecovery {
 
     /// Repeat it until the cluster is healthy.
     mutating func requestElections(from node: SimulatedNode) throws(SimulationFailure) {
-        for name in ["__cluster_metadata", "__transaction_state", "__consumer_offsets", nil] {
+        for name in ReplicatedState.electionNames.map(String?.some) + [nil] {
             var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 500) }
             (request.reportsLoss, request.refusesEmptyRestart) = (true, !acceptsLoss)
             request.topicPartitions = name.map { name in [.with { $0.topic = name }] }
