@@ -1,8 +1,8 @@
 /// A kind of state that the nodes replicate, and what becomes of it outside its Raft group.
 ///
-/// Each section of a partition and each coordinator must name its kind. A new kind does not compile until it has a ``contract``, a step
-/// in a recovery point (`RecoveryAttempt`), in a restore (`RestoreRun`) and in `cluster recover` (`ClusterRecovery`), and a check of that
-/// restore (`RestoredStateTests`).
+/// Each section of a partition, each coordinator and each metadata command must name its kind. A new kind does not compile until it has a
+/// ``contract``, a step in a recovery point (`RecoveryAttempt`), in a restore (`RestoreRun`) and in `cluster recover` (`ClusterRecovery`),
+/// and a check of that restore (`RestoredStateTests`).
 package enum ReplicatedState: CaseIterable, Sendable {
     /// Topics, settings, users, ACLs and quotas.
     case settings
@@ -16,7 +16,7 @@ package enum ReplicatedState: CaseIterable, Sendable {
     case producers
     /// How far a partition is published to SeaweedMQ.
     case publishing
-    /// How far a partition is copied from another cluster.
+    /// The links to other clusters, and how far a partition is copied.
     case mirroring
 
     /// Where tiered storage keeps a kind.

@@ -47,6 +47,21 @@ package enum MetadataCommand: Sendable {
 }
 
 extension MetadataCommand {
+    /// The kind whose contract covers what the command changes. Nil if that is valid only in this cluster, so that no other gets it.
+    var state: ReplicatedState? {
+        switch self {
+        case .createTopic, .deleteTopic, .addPartitions, .moveReplicas, .setTopicConfigs, .setGroupConfigs, .setCredential, .addRules,
+            .removeRules, .setQuotas:
+            .settings
+        case .setBrokerConfigs(let node, _): node == MetadataImage.clusterDefaults ? .settings : nil
+        case .allocateProducerIDs: .producers
+        case .mirror: .mirroring
+        case .formCluster, .registerNode, .registerSecurity, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards,
+            .endMoves, .setToken:
+            nil
+        }
+    }
+
     /// Whether the command is rejected on a nearly full disk: it frees no space, and no node needs it in order to start.
     var growsTheCluster: Bool {
         switch self {
