@@ -52,5 +52,6 @@ def test_an_automatically_created_dead_letter_topic_is_tiered_like_its_queue(new
     node.martlet("groups", "configure", "workers", *settings)
     assert "dlq.jobs" not in node.martlet("topics", "list")
     write(node, "jobs", [b"bad"])
-    work(node, "librdkafka", lambda worker: "dlq.jobs" in node.martlet("topics", "list"))
+    work(node, "librdkafka", lambda worker: "bad" in worker.values)
+    until("the dead-letter topic exists", lambda: "dlq.jobs" in node.martlet("topics", "list"), pause=0.3)
     assert json.loads(node.martlet("topics", "describe", "dlq.jobs", "-o", "json"))["configs"]["remote.storage.enable"] == "true"
