@@ -53,7 +53,7 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
             assert first.martlet("consume", "mail", "--group", group).startswith("first\nsecond\n")
         # The history still has offset 1, which now follows a record that the group had not read then.
         for rewind in (["undo-reset", "stopped"], ["reset-offsets", "stopped", "--to-commit-of", before]):
-            assert "a recovery may have given the offsets from 0 on" in first.martlet("groups", *rewind, "--execute")
+            assert "lowered from 1: a recovery may have given the offsets from 0 on" in first.martlet("groups", *rewind, "--execute")
             assert first.martlet("consume", "mail", "--group", "stopped").startswith("first\nsecond\n")
 
         until("the connected worker gets the new records", lambda: set(worker.values) == {"lost", "first", "second"}, timeout=120)

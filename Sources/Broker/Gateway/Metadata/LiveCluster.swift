@@ -38,7 +38,8 @@ package final class LiveCluster: Sendable {
     /// The replicas that their leaders have reported as lagging.
     package var sync: SyncTable.View { syncTable.view }
 
-    /// Whether any Raft group has had an unclean election in the last few minutes. Its term then is close to the minutes since 1970.
+    /// Whether any Raft group has just had an unclean election. That puts its term ahead of the minutes since 1970 for a few minutes, and
+    /// for longer if it is repeated.
     package func hasJustRecovered(at time: WallTime) -> Bool {
         let (highest, minutes) = (leaderTable.highestTermOfAll.rawValue, Term(afterLossAt: time).rawValue)
         return highest > 0 && highest >= minutes && highest - minutes <= Self.termLeadMax

@@ -87,7 +87,8 @@ package struct OffsetRewind {
     static func lastEpoch(beforeRecoveriesAfter time: Int64) -> Int32 { Int32(clamping: max(0, time / 60_000 - 1)) }
 
     /// New records reuse the offsets that a recovery has lost, so a commit from before it must not lie past the records that it kept.
-    /// A commit from the first minutes after a recovery looks the same. It is lowered too, which repeats records but skips none.
+    /// A commit from after a recovery looks the same until the clock has passed the partition's epoch. It is lowered too, which repeats
+    /// records but skips none. The note has the committed offset, for an operator who knows better.
     private mutating func lowerLostOffsets(
         committedAt times: [TopicPartition: Int64], starts: [TopicPartition: Int64], _ client: KafkaClient
     ) async throws(KafkaClientError) {
@@ -109,7 +110,7 @@ package struct OffsetRewind {
             let place = TopicPartition(row.topic, row.partition)
             guard let end = ends[place], case let kept = max(end, starts[place] ?? 0), kept < row.new else { continue }
             plan[index].new = kept
-            plan[index].note = "a recovery may have given the offsets from \(kept) on to other records"
+            plan[index].note = "lowered from \(row.new): a recovery may have given the offsets from \(kept) on to other records"
         }
     }
 
