@@ -42,6 +42,13 @@ import Testing
         #expect(try registry.register("t", TestRegistry.avro("c"), #""id":9,"#).id == 9)
     }
 
+    @Test func theNextLeaderSkipsTheIDOfASchemaThatWasNotCommitted() throws {
+        for field in ["a", "b"] { try registry.register("s", TestRegistry.avro(field)) }
+        try registry.reload(from: Array(registry.log.dropLast()))
+        registry.epoch += 1
+        #expect(try registry.register("s", TestRegistry.avro("c")).id == 3)
+    }
+
     @Test func anOrdinaryElectionSkipsNoID() throws {
         try registry.register("s", TestRegistry.avro("a"))
         registry.epoch += 3

@@ -73,7 +73,7 @@ final class TestRegistry {
             var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: false, parser: parser, clock: clock)
             batch.issuesConfluentGUIDs = issuesConfluentGUIDs
             let response = batch.add(request, access: access)
-            try append(batch.records)
+            try append(batch.reservations + batch.records)
             if let response { return response }
             pass(milliseconds: 100)
         }

@@ -68,23 +68,26 @@ final class RegistryWriter {
             for write in writes {
                 responses.append(batch.isFull && !responses.isEmpty ? nil : batch.add(write.request, access: write.access))
             }
-            let append = batch.encoded().map {
-                AppendBatch(bytes: $0, recordCount: batch.recordCount, maxTimestamp: batch.time.milliseconds, currentLeaderEpoch: epoch)
+            let time = batch.time.milliseconds
+            let appends = batch.encoded().map {
+                AppendBatch(bytes: $0.bytes, recordCount: $0.recordCount, maxTimestamp: time, currentLeaderEpoch: epoch)
             }
-            return (responses, append, batch.image.marker?.idFloor ?? 0)
-        } done: { [weak self] (responses: [RegistryResponse?], append: AppendBatch?, idFloor: Int32) in
+            return (responses, appends, batch.image.marker?.idFloor ?? 0)
+        } done: { [weak self] (responses: [RegistryResponse?], appends: [AppendBatch], idFloor: Int32) in
             guard let self else { return }
             queue.insert(contentsOf: zip(writes, responses).filter { $1 == nil }.map(\.0), at: 0)
             let decided = zip(writes, responses).filter { $1 != nil }
-            guard let append else { return finish(decided) }
-            commit(append, to: group, of: decided, skippingTo: idFloor > image.marker?.idFloor ?? 0 ? idFloor : nil)
+            commit(appends, to: group, of: decided, skippingTo: idFloor > image.marker?.idFloor ?? 0 ? idFloor : nil)
         }
     }
 
-    private func commit(_ batch: AppendBatch, to group: RaftGroupID, of decided: [(Write, RegistryResponse?)], skippingTo id: Int32?) {
+    /// Appends each batch after the previous one is committed.
+    private func commit(_ batches: [AppendBatch], to group: RaftGroupID, of decided: [(Write, RegistryResponse?)], skippingTo id: Int32?) {
+        guard let batch = batches.first else { return finish(decided) }
         log.append(batch, to: group) { [weak self] result in
             guard let self else { return }
             if case .failure(let error) = result { return finish(decided.map { ($0.0, Self.response(to: $0.0.request, after: error)) }) }
+            guard batches.count == 1 else { return commit(Array(batches.dropFirst()), to: group, of: decided, skippingTo: id) }
             if let id {
                 context.environment.log(
                     .warning, "the schema registry may have lost its newest schemas in a restore or a recovery: new ids continue from \(id)"

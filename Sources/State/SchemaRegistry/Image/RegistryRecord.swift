@@ -11,7 +11,7 @@ enum RegistryRecord: Sendable {
     case mode(Subject, RegistryMode?)
     /// This case and the following are Martlet's own. Their key type is `NOOP`, which other readers of the format skip.
     case retirement(ContextID, SchemaGUID)
-    /// Another registry has assigned the ids up to this one, so only an import may use them.
+    /// A leader or another registry may have assigned the ids up to this one, so later only an import may use them.
     case reservation(ContextID)
     case marker(LeaderMarker)
 

@@ -14,6 +14,8 @@ package struct RegistryBatch: Sendable {
     package var issuesConfluentGUIDs = true
     private(set) var records: [(key: String, value: String?)] = []
     private var bytes = 0
+    /// The highest committed id of each context.
+    private let committedIDs: [String: Int32]
     private let parser: ParsedSchemas
     private let clock: any Clock
     private let began: Instant
@@ -21,12 +23,20 @@ package struct RegistryBatch: Sendable {
     /// - Parameter image: has every record of the log, which only the leader of `epoch` can extend.
     package init(after image: RegistryImage, epoch: Int32, isClusterRestored: Bool, parser: ParsedSchemas, clock: any Clock) {
         (self.image, self.parser, self.clock, time, began) = (image, parser, clock, clock.wallTime, clock.now)
+        committedIDs = image.lastIDs
         guard image.marker?.leader.epoch != epoch else { return }
         append(.marker(.next(in: image, for: SeenEpoch(epoch, at: time), isClusterRestored: isClusterRestored)))
     }
 
     package var isFull: Bool { bytes >= Self.bytesMax || clock.now - began >= Self.timeMax }
-    package var recordCount: Int32 { Int32(records.count) }
+
+    /// The records that reserve the new ids.
+    ///
+    /// They are committed first. A recovery may commit the records of a deposed leader, whose successor must not have used the same ids.
+    var reservations: [(key: String, value: String?)] {
+        let raised = image.lastIDs.filter { $0.value > committedIDs[$0.key] ?? 0 }.sorted { $0.key < $1.key }
+        return raised.map { RegistryRecord.reservation(ContextID(context: $0.key, id: $0.value)) }.map { ($0.key, $0.value) }
+    }
 
     /// - Returns: the response, which is valid once the batch is committed; nil if the write must wait for the next id.
     package mutating func add(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
@@ -50,9 +60,12 @@ package struct RegistryBatch: Sendable {
         bytes += key.utf8.count + (value?.utf8.count ?? 0)
     }
 
-    /// The record batch; nil if nothing has changed.
-    package func encoded() -> ByteBuffer? {
-        guard !records.isEmpty else { return nil }
+    /// The record batches, of which each may be appended only after the previous one is committed. Empty if nothing has changed.
+    package func encoded() -> [(bytes: ByteBuffer, recordCount: Int32)] {
+        [reservations, records].filter { !$0.isEmpty }.map { (encode($0), Int32($0.count)) }
+    }
+
+    private func encode(_ records: [(key: String, value: String?)]) -> ByteBuffer {
         var builder = RecordBatchBuilder(capacity: bytes + 128)
         do {
             for (key, value) in records {
