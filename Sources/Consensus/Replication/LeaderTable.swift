@@ -33,6 +33,8 @@ public final class LeaderTable: Sendable {
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
         /// Groups without a majority that this node serves read-only, with the last term that had a leader.
         var readOnlyTerm: [RaftGroupID: Term] = [:]
+        /// The highest term of each group's leaders that were cleared without a successor.
+        var clearedTerms: [RaftGroupID: Term] = [:]
         /// The cores whose requests wait for a leader, with the changes that each has not taken yet.
         var watching: [Int: Changes] = [:]
 
@@ -42,6 +44,11 @@ public final class LeaderTable: Sendable {
             guard let (all, left) = orphans[node] else { return nil }
             orphans[node] = left > 1 ? (all, left - 1) : nil
             return left > 1 ? nil : (node, all)
+        }
+
+        mutating func clearLeader(of group: RaftGroupID) {
+            let cleared = leaders.removeValue(forKey: group)
+            clearedTerms[group] = max(clearedTerms[group], cleared?.term)
         }
 
         func leader(of group: RaftGroupID) -> Leader? { leaders[group].flatMap { lost.contains($0.node) ? nil : $0 } }
@@ -73,7 +80,7 @@ public final class LeaderTable: Sendable {
     /// Clears the group's leader if it is `node`. Requests wait until a new one is announced.
     public func resign(_ group: RaftGroupID, from node: NodeID) {
         state.withLock { state in
-            if state.leaders[group]?.node == node { state.leaders[group] = nil }
+            if state.leaders[group]?.node == node { state.clearLeader(of: group) }
         }
     }
 
@@ -88,6 +95,11 @@ public final class LeaderTable: Sendable {
 
     /// The newest term in which the group had a leader, even if that leader is lost. Nil if none is known.
     public func lastTerm(of group: RaftGroupID) -> Term? { state.withLock { max($0.readOnlyTerm[group], $0.leaders[group]?.term) } }
+
+    /// Like ``lastTerm(of:)``, but it also counts the leaders that have resigned or lost their disks. Zero if none is known.
+    public func highestTerm(of group: RaftGroupID) -> Term {
+        state.withLock { max($0.clearedTerms[group], max($0.readOnlyTerm[group], $0.leaders[group]?.term)) } ?? .zero
+    }
 
     /// The term to report to consumers while this node serves the group read-only. Nil otherwise.
     public func readOnlyTerm(_ group: RaftGroupID) -> Term? { state.withLock { $0.readOnlyTerm[group] } }
@@ -141,7 +153,7 @@ public final class LeaderTable: Sendable {
     /// Clears the leaderships of a node that has returned with a new data directory.
     public func forgetLed(by node: NodeID) {
         state.withLock { state in
-            for (group, leader) in state.leaders where leader.node == node { state.leaders[group] = nil }
+            for (group, leader) in state.leaders where leader.node == node { state.clearLeader(of: group) }
             state.orphans[node] = nil
         }
     }
@@ -149,6 +161,7 @@ public final class LeaderTable: Sendable {
     public func forget(_ group: RaftGroupID) {
         let last = state.withLock { state in
             state.readOnlyTerm[group] = nil
+            state.clearedTerms[group] = nil
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
         }
         if let last { replaced(last.0, last.groups) }

@@ -15,6 +15,18 @@ struct LeaderTableTests {
         let lines = Mutex<[String]>([])
     }
 
+    @Test func theTermOfAClearedLeaderIsKeptUntilItsGroupIsRemoved() {
+        let (table, group) = (LeaderTable(cores: OneCore()), RaftGroupID(1))
+        table.announce(group, LeaderTable.Leader(node: NodeID(1), term: Term(5)))
+        table.resign(group, from: NodeID(1))
+        #expect(table.highestTerm(of: group) == Term(5))
+        table.announce(group, LeaderTable.Leader(node: NodeID(2), term: Term(7)))
+        table.forgetLed(by: NodeID(2))
+        #expect(table.leader(of: group) == nil && table.highestTerm(of: group) == Term(7))
+        table.forget(group)
+        #expect(table.highestTerm(of: group) == .zero)
+    }
+
     @Test func theCompletedFailoverOfALostNodeIsReportedOnce() {
         let reported = Told()
         let table = LeaderTable(cores: OneCore()) { node, groups in reported.lines.withLock { $0.append("\(node): \(groups)") } }

@@ -24,6 +24,8 @@ package final class LiveCluster: Sendable {
 
     package func lastTerm(of group: RaftGroupID) -> Term? { leaderTable.lastTerm(of: group) }
 
+    package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }
+
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
     func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> LeaderTable.Leader? {
         guard let node = presence.readOnlyServer(of: partition.replicas),

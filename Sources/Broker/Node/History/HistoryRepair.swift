@@ -96,7 +96,8 @@ final class HistoryRepair: CoreService {
     /// A node without peers starts after a loss only with the operator's consent, so it needs no second command.
     private func recover(_ groups: [RaftGroupID]) {
         for group in groups where quarantine.verdict(of: group) == .needsRecovery {
-            context.replication.refound(group, after: Term(afterLossAt: context.environment.clock.wallTime))
+            let known = context.replication.replica(group)?.term ?? .zero
+            context.replication.refound(group, after: Term(afterLossAt: context.environment.clock.wallTime, known: known))
         }
     }
 

@@ -36,6 +36,9 @@ struct PeerHandlers: Sendable {
         table.add(EndpointsCall.self) { _, _, respond in respond(endpoints) }
         table.add(MemberReportsCall.self, members) { reportMembers($0, respond: $2) }
         table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
+        table.add(HighestTermsCall.self, members) { call, _, respond in
+            home.post { core in respond(call.groups.map(core.context.liveCluster.highestTerm)) }
+        }
         table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
         table.add(HistoryReport.self) { report, peer in home.post { $0.historyExchange?.receive(report, from: peer) } }
         table.add(ReplicaHistoriesCall.self, members) { call, _, respond in

@@ -16,6 +16,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     OpenTransactionCall.self,  // 139
     ClientTracesCall.self,  // 140
     PendingParticipantsCall.self,  // 141
+    HighestTermsCall.self,  // 142
     AbortTransactionsCall.self,  // 146
     FutureEpochReport.self,  // 147
     DiskReport.self,  // 150

@@ -48,6 +48,30 @@ extension MemberReport: PeerValue {
     }
 }
 
+/// Requests the highest term in which a node has seen a leader of each of some Raft groups. It needs no replica.
+package struct HighestTermsCall: PeerCall {
+    package static let kind: UInt8 = 142
+    package typealias Response = [Term]
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = false
+
+    package var groups: [RaftGroupID]
+
+    package init(groups: [RaftGroupID]) {
+        self.groups = groups
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let groups = try [RaftGroupID](from: &reader)
+        self.init(groups: groups)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.groups.write(to: &writer)
+    }
+}
+
 /// Has a Raft group that lost its majority continue from the node's replica. It has succeeded when the group has a leader.
 package struct RefoundGroup: PeerNotification, Equatable {
     package static let kind: UInt8 = 132

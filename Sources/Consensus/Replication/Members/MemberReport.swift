@@ -64,4 +64,14 @@ extension Term {
     /// Minutes since the Unix epoch, as a lower bound for the term of an unclean election. An empty disk has no term, and clients reject
     /// leader epochs that decrease. Groups elect less than once a minute on average, so this exceeds the lost term.
     public init(afterLossAt time: WallTime) { self.init(UInt64(max(0, time.milliseconds / 60_000))) }
+
+    /// The same bound, if `known` is the highest term that the remaining nodes know.
+    ///
+    /// Soon after an earlier loss, the terms are ahead of the clock. The lost members may then have held further elections.
+    public init(afterLossAt time: WallTime, known: Term) {
+        self = Swift.max(Term(afterLossAt: time), Term(Swift.min(known, .limit).rawValue + Self.missedElectionsMax))
+    }
+
+    /// It is small, because the clock protects against the next loss only once it has caught up with the terms.
+    private static let missedElectionsMax: UInt64 = 50
 }

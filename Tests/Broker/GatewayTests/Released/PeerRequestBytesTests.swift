@@ -183,6 +183,11 @@ import TransactionCoordinator
         try expectRequest(report, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003")
     }
 
+    @Test func highestTermCallsKeepTheirEncoding() throws {
+        try expectRequest(HighestTermsCall(groups: Self.groups), "8e", Self.groupBytes)
+        try expectResponse(of: HighestTermsCall.self, [Term(5)], "8e", "00000001", "0000000000000005")
+    }
+
     @Test func ledGroups() throws {
         try expectResponse(of: LedGroupsCall.self, Self.groups, Self.groupBytes)
     }

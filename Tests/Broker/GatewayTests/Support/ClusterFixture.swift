@@ -51,9 +51,9 @@ final class ClusterFixture {
     deinit { for member in members.values { member.node.close() } }
 
     /// Starts a stopped node with an empty data directory.
-    func startEmpty(_ id: Int32) throws {
+    func startEmpty(_ id: Int32, directory: UInt64? = nil) throws {
         disks[id] = nil
-        try start(id, directory: UInt64(id) + 100)
+        try start(id, directory: directory ?? UInt64(id) + 100)
     }
 
     func start(_ id: Int32, directory: UInt64? = nil) throws {

@@ -58,6 +58,10 @@ final class UncleanElection {
     private var reports: [MemberReport] = []
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
+    /// The highest terms that other nodes have seen. This node may have lost its own memory of them.
+    private var seenTerms: [RaftGroupID: Term] = [:]
+    /// The nodes that have yet to report those terms.
+    private var awaitedWitnesses: Set<NodeID> = []
     private var isDecided = false
     /// Whether a transaction coordinator has not confirmed that it aborted the interrupted transactions.
     private var mayCommitInPart = false
@@ -112,6 +116,7 @@ final class UncleanElection {
         let groups = places.compactMap(\.group)
         guard !groups.isEmpty else { return finish([:]) }
         asked = cluster.presence.living.union([localNode.id])
+        requestTerms(of: groups)
         for node in asked.sorted() {
             cancellations.append(
                 runtime.ask({ peerClient.send(MemberReportsCall(groups: groups), to: node, done: $0) }) { [self] reports in
@@ -122,13 +127,28 @@ final class UncleanElection {
         _ = runtime.setTimer(at: runtime.now + Self.patience) { [self] in decide() }
     }
 
+    private func requestTerms(of groups: [RaftGroupID]) {
+        guard cluster.metadata.featureLevel >= FeatureLevel.recoveryNotices else { return }
+        awaitedWitnesses = asked.subtracting([localNode.id])
+        for node in awaitedWitnesses.sorted() {
+            cancellations.append(
+                runtime.ask({ peerClient.send(HighestTermsCall(groups: groups), to: node, done: $0) }) { [self] (terms: [Term]?) in
+                    seenTerms.merge(zip(groups, terms ?? [])) { max($0, $1) }
+                    awaitedWitnesses.remove(node)
+                    decideIfAllHaveResponded()
+                })
+        }
+    }
+
     private var orphans: [Place] { places.filter { place in place.group.map { liveCluster.leader(of: $0) == nil } ?? false } }
 
     private func heard(_ reports: [MemberReport], from node: NodeID) {
         self.reports += reports
         present.insert(node)
-        if present == asked { decide() }
+        decideIfAllHaveResponded()
     }
+
+    private func decideIfAllHaveResponded() { if present == asked, awaitedWitnesses.isEmpty { decide() } }
 
     private func decide() {
         guard !isDecided else { return }
@@ -146,7 +166,7 @@ final class UncleanElection {
             let holders: [NodeID] = place.replicas + (group == .metadata ? image.nodes.keys.sorted() : [])
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
-                lastTerm: max(liveCluster.lastTerm(of: group) ?? .zero, termOfNow), running: running)
+                lastTerm: lostTermMax(of: group, reports[group] ?? []), running: running)
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
@@ -191,7 +211,12 @@ final class UncleanElection {
         }
     }
 
-    private var termOfNow: Term { Term(afterLossAt: runtime.environment.clock.wallTime) }
+    /// Clients ignore a leader whose epoch is lower than one that they know, and validate no offsets if it is the same.
+    private func lostTermMax(of group: RaftGroupID, _ reports: [MemberReport]) -> Term {
+        let seen: Term = max(liveCluster.highestTerm(of: group), seenTerms[group] ?? .zero)
+        let known: Term = reports.reduce(seen) { max($0, $1.last.term) }
+        return Term(afterLossAt: runtime.environment.clock.wallTime, known: known)
+    }
 
     /// Waits until the recoverable groups have leaders, or until the deadline.
     /// - Parameter waits: the groups that are not recovered now, with the nodes that they wait for.
