@@ -52,6 +52,8 @@ final class Drill {
     private let consumers: [Deployment]
     /// The size of `orders` in the archive after the last flush.
     private var flushedBytes: Int64 = 0
+    /// The topics that a recovery has restarted empty.
+    private var emptiedTopics: Set<String> = []
 
     init(_ pair: ClusterPair) {
         self.pair = pair
@@ -171,6 +173,8 @@ final class Drill {
         let stopsReaders = !(pair.profile.seed / 100).isMultiple(of: 2)
         if stopsReaders { try apply(.stop, to: readers) }
         let recovery = try loss()
+        if !emptiedTopics.isDisjoint(with: recovery.lostTopics) { pair.saw(.drill(.emptyRestartRepeated)) }
+        emptiedTopics.formUnion(recovery.lostTopics)
         guard stopsReaders else { return }
         // New records take the lost offsets.
         try awaitRecords(1, of: producers)

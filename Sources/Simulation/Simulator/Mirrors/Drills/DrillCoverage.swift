@@ -17,6 +17,8 @@ package enum DrillCoverage: CaseIterable, Sendable {
     case consumerWentBack
     /// A partition without a replica stayed offline until the operator had accepted its loss.
     case emptyRestartRefused
+    /// A partition restarted empty for the second time, while its leader epoch was still near the clock.
+    case emptyRestartRepeated
     /// A recovery lowered the offset of a group that had stopped.
     case offsetLowered
     /// A restore returned more of a share group's state than its start offset.

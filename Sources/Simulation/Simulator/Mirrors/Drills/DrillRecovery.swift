@@ -12,7 +12,7 @@ struct DrillRecovery {
     private let admin: DrillAdmin
     private let pair: ClusterPair
     /// The topics that have no replica on any surviving disk.
-    private let lostTopics: [String]
+    let lostTopics: [String]
     private var acceptsLoss = false
     /// By topic, the first result that reports a loss.
     private var losses: [String: Result] = [:]
