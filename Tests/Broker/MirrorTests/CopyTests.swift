@@ -213,31 +213,6 @@ import Testing
         #expect(try mirror.report.promotionOffset == 50)
     }
 
-    @Test func theLogStartFollowsUntilUnreadRecordsExpire() throws {
-        try source.append(batch(5))
-        try mirror.enter(.copying)
-        source.start = 5
-        try mirror.run()
-        #expect(try mirror.report.startOffset == 5 && mirror.report.phase == .copying)
-        try source.append(batch(5))
-        source.start = 8
-        try mirror.run()
-        #expect(try mirror.report.phase == .stopped && mirror.report.trouble?.contains("offsets 5 to 7") == true)
-    }
-
-    @Test(arguments: [3, 5, 10] as [Int64]) func aBegunCopyStopsOnlyIfItsFirstBatchIsGone(start: Int64) throws {
-        try mirror.enter(.copying)
-        for _ in 0..<2 { try source.append(batch(5)) }
-        source.start = start
-        try mirror.run(for: .seconds(1))
-        let report = try mirror.report
-        if start < 5 {
-            #expect(report.phase == .copying && report.startOffset == start && report.endOffset == 10)
-        } else {
-            #expect(report.phase == .stopped && report.trouble?.contains("offsets 0 to \(start - 1)") == true)
-        }
-    }
-
     @Test func aRecreatedTopicIsNotCopied() throws {
         try mirror.enter(.copying)
         source.isDown = true

@@ -41,6 +41,10 @@ final class ScriptedSource {
     var partitions: Int32 = 1
     var epoch: Int32 = 40
     var start: Int64 = 0
+    /// The end of the log, if compaction has removed its last batches.
+    var compactedEnd: Int64 = 0
+    /// Fetches below this offset return nothing, as from slow tiered storage.
+    var localStart: Int64 = 0
     var log: [(next: Int64, bytes: ByteBuffer)] = []
     var epochs = EpochTable()
     var isDown = false
@@ -56,7 +60,7 @@ final class ScriptedSource {
     private(set) var fetches: [FetchRequest] = []
     private(set) var produces: [ProduceRequest] = []
 
-    var end: Int64 { log.last?.next ?? start }
+    var end: Int64 { max(log.last?.next ?? start, compactedEnd) }
 
     func append(_ batch: ByteBuffer, at offset: Int64? = nil) throws {
         var batch = batch
@@ -145,7 +149,7 @@ final class ScriptedSource {
     }
 
     private func fetch(_ request: FetchRequest) -> FetchResponse? {
-        guard var session = request.sessionEpoch == 0 ? [:] : sessions[request.sessionId] else {
+        guard var session = request.sessionEpoch <= 0 ? [:] : sessions[request.sessionId] else {
             return .with { $0.errorCode = .fetchSessionIdNotFound }
         }
         for asked in request.topics.flatMap(\.partitions) { session[asked.partition] = (asked, session[asked.partition]?.shown) }
@@ -156,7 +160,7 @@ final class ScriptedSource {
             if !(start...end).contains(asked.fetchOffset) { data.errorCode = .offsetOutOfRange }
             if asked.currentLeaderEpoch != epoch { data.errorCode = .fencedLeaderEpoch }
             for (next, bytes) in log where data.errorCode.isNone && next > asked.fetchOffset && records.readableBytes < request.maxBytes {
-                records.writeImmutableBuffer(bytes)
+                if asked.fetchOffset >= localStart { records.writeImmutableBuffer(bytes) }
             }
             (data.partitionIndex, data.logStartOffset, data.highWatermark, data.records) = (index, start, end, .bytes(records))
             if records.readableBytes > 0 || !data.errorCode.isNone || shown != start..<end { changed.append(data) }
@@ -164,7 +168,7 @@ final class ScriptedSource {
         }
         guard !changed.isEmpty || request.maxWaitMs == 0 || endsPolls else { return nil }
         sessionCount += 1
-        let id = request.sessionEpoch == 0 ? sessionCount : request.sessionId
+        let id = request.sessionEpoch <= 0 ? sessionCount : request.sessionId
         sessions[id] = session
         fetches.append(request)
         return .with { ($0.sessionId, $0.responses) = (id, [.with { ($0.topic, $0.topicId, $0.partitions) = ("t", topicID, changed) }]) }

@@ -186,7 +186,7 @@ def test_a_recreated_topic_stops_only_its_own_mirror(link: Link) -> None:
     link.wait_until_copied(broken)
 
 
-def test_a_limited_copy_lags_and_stops_when_unread_records_expire(link: Link) -> None:
+def test_a_limited_copy_lags_and_continues_when_unread_records_expire(link: Link) -> None:
     topic = link.source.create(link.name)
     link.source.run("bench", "produce", "--topic", topic, "--partitions=1", "--records=2000", "--record-bytes=10000", "--batch-records=2")
     link.create("--rate", "16KiB")
@@ -196,7 +196,6 @@ def test_a_limited_copy_lags_and_stops_when_unread_records_expire(link: Link) ->
     link.wait("the lag shows", lambda: [state["lagRecords"] > 1000 and state["lagMilliseconds"] > 0 for state in link.status()["topics"]] == [True])
     link.source.run("topics", "delete-records", f"{topic}:0", "--before-offset", "1990", "--execute")
     link.run("update", "--rate", "0")
-    link.wait("the mirror stops", lambda: link.states() == {topic: "stopped"})
-    link.run("promote", "--execute", status=1)
-    link.run("recopy", "--execute")
     link.wait_until_copied(topic)
+    link.promote()
+    assert link.target.write(topic, 1) == [2000]

@@ -1,5 +1,7 @@
 """A mirror with tiered storage: its logs begin above offset 0, and have gaps and another cluster's leader epochs."""
 
+import pathlib
+import shutil
 from collections.abc import Callable
 
 import pytest
@@ -14,9 +16,10 @@ from harness.waiting import until
 pytestmark = pytest.mark.sleeps(seconds=15)
 
 
-def test_a_mirror_and_its_fresh_copy_are_archived(new_node: Callable[..., Node], store: FaultyStore) -> None:
+def test_a_mirror_and_its_fresh_copy_are_archived(new_node: Callable[..., Node], store: FaultyStore, tmp_path: pathlib.Path) -> None:
     node = archiving_node(new_node, store.endpoint, QUICK)
-    source, target = Site(new_node(SETTINGS)), Site(node)
+    origin = new_node(SETTINGS)
+    source, target = Site(origin), Site(node)
     link = Link(source, target)
     topics = fill_special_topics(source, link.name)
     link.create()
@@ -30,7 +33,19 @@ def test_a_mirror_and_its_fresh_copy_are_archived(new_node: Callable[..., Node],
     source.write(trimmed := topics["trimmed"], 20)
     source.run("topics", "delete-records", f"{trimmed}:0", "--before-offset", "110", "--execute")
     node.start()
+    link.wait_until_copied(trimmed)
+
+    origin.stop()
+    shutil.copytree(origin.directory / "data", tmp_path / "backup")
+    origin.start()
+    source.write(trimmed, 5)
+    link.wait_until_copied(trimmed)
+    origin.stop()
+    shutil.rmtree(origin.directory / "data")
+    shutil.move(tmp_path / "backup", origin.directory / "data")
+    origin.start()
     link.wait("the mirror stops", lambda: link.states()[trimmed] == "stopped")
+    link.wait("the lost records are saved", lambda: target.run("mirror", "recopy", link.name, status=None).returncode == 0)
     link.run("recopy", "--execute")
     link.wait_until_copied(trimmed)
     until("only the archive has records", lambda: not any(figure(node, "martlet_topic_bytes", topic) for topic in topics.values()))

@@ -45,7 +45,7 @@ struct DirectWrites {
 
     mutating func noteCopied(_ header: RecordBatchHeader, at now: Instant) {
         let producer = header.producerID
-        guard !header.isControl, header.baseOffset >= firstOffset else { return }
+        guard !header.isControl, header.recordCount > 0, header.baseOffset >= firstOffset else { return }
         guard expected[producer] == nil else { return stopExpecting(header.recordCount, of: producer) }
         recent.removeAll { $0.producerID == producer }
         if recent.count == Self.namedMax { recent.removeFirst() }

@@ -194,7 +194,7 @@ package final class MirrorHost {
 
     /// The size of one response. Its first batch arrives whole, even if it is larger.
     var fetchBytesMax: Int {
-        let fetchers = links.reduce(0) { $0 + $1.brokers.count(where: \.live.isActive) + $1.brokers.count(where: \.backlog.isActive) }
+        let fetchers = links.flatMap(\.brokers).flatMap(\.fetchers).count(where: \.isActive)
         return max(1, min(pacing.fetchBytesMax, bufferedBytesMax / max(1, fetchers)))
     }
 

@@ -1,4 +1,3 @@
-import DequeModule
 import Environment
 import Gateway
 import KafkaMessages
@@ -28,14 +27,12 @@ final class PartitionCopier {
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
     /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
     private var overlap: RecordBatchHeader?
-    /// The source's log start while it is past the cursor, but may still be inside the mirror's first batch.
+    /// The source's log start while it is past the cursor. It may be inside a batch.
     private var startPastCursor: Int64?
+    private var endGap: EndGap?
     /// The last new epoch that has caused a check, if the source hides its current one.
     private var checkedEpoch: Int32 = -1
-    /// Fetched batches that are not proposed yet.
-    private var pending = Deque<RecordBatch>()
-    private var pendingBytes = 0
-    private var blockedSince: Instant?
+    private let pending: PendingBatches
     private var staleSince: Instant?
     private var behindSince: Instant?
     /// The source's offsets, from the last response of this attempt.
@@ -45,10 +42,10 @@ final class PartitionCopier {
     /// The fetch responses since the last one that was accepted.
     private var unusedResponses = 0
     private var samples = LagSamples(completeAt: 0)
-    private(set) var copiedBytes: Int64 = 0
 
-    init(_ partition: MirroredPartition) { self.partition = partition }
+    init(_ partition: MirroredPartition) { (self.partition, pending) = (partition, PendingBatches(partition)) }
 
+    var copiedBytes: Int64 { pending.proposedBytes }
     var key: SourcePartition { partition.key }
     var fetchOffset: Int64 { overlap?.lastOffset ?? startPastCursor ?? cursor.offset }
     private var log: PartitionMirror { partition.log }
@@ -96,10 +93,13 @@ final class PartitionCopier {
         // The log's epochs include only what is committed.
         case .unchecked where log.nextOffset == log.endOffset && !partition.isLogging: check(source)
         case .fetching:
-            if pendingBytes >= host.pacing.fetchBytesMax {
+            if pending.bytes >= host.pacing.fetchBytesMax {
                 join(nil)
-            } else if fetcher == nil {
-                join(partition.link?.broker(source.broker)?.backlog)
+            } else if fetcher == nil || isOverdue && fetcher?.role != .overdue {
+                let broker = partition.link?.broker(source.broker)
+                join(isOverdue ? broker?.overdue : broker?.backlog)
+            } else {
+                closeEndGap()
             }
         case .unchecked, .waiting, .stopped: break
         }
@@ -108,9 +108,9 @@ final class PartitionCopier {
     /// Stops fetching, and drops what is not proposed yet.
     func reset() {
         join(nil)
-        host.countBuffered(-pendingBytes)
-        (pending, pendingBytes, blockedSince, overlap, sourceOffsets) = ([], 0, nil, nil, nil)
-        (state, attempt, startPastCursor) = (.unchecked, partition.attempt, nil)
+        pending.removeAll()
+        (overlap, sourceOffsets) = (nil, nil)
+        (state, attempt, startPastCursor, endGap) = (.unchecked, partition.attempt, nil, nil)
         checkCount += 1
     }
 
@@ -144,7 +144,7 @@ final class PartitionCopier {
             (first.firstOffset, first.isDemoted) = (log.nextOffset, true)
         } else {
             guard let (start, end) = sourceOffsets, !pending.isEmpty || end <= cursor.offset else { return }
-            first.firstOffset = max(0, min(start, cursor.offset, pending.first?.header.baseOffset ?? .max))
+            first.firstOffset = max(0, min(start, cursor.offset, pending.firstOffset ?? .max))
             (first.completeAt, first.sourceEnd) = (first.begunAt, end)
         }
         partition.save(first)
@@ -211,20 +211,57 @@ final class PartitionCopier {
         sourceOffsets = nil
         query(.start) { copier, start in
             let next = copier.cursor.offset
-            if start.endOffset > next {
-                guard let progress = copier.progress, !progress.isDemoted, progress.firstOffset == next,
-                    copier.startPastCursor != start.endOffset
-                else {
-                    return copier.expire(before: start.endOffset)
-                }
-                return (copier.startPastCursor, copier.state) = (start.endOffset, .fetching)
-            }
+            if start.endOffset > next, start.endOffset != copier.startPastCursor { return copier.resume(at: start.endOffset) }
             if start.endOffset == next, copier.overlap != nil { return (copier.overlap, copier.state) = (nil, .fetching) }
             copier.query(.end) { copier, end in
                 guard end.endOffset >= copier.log.nextOffset else { return copier.diverge(at: end.endOffset) }
                 copier.fail(SourceFailure(.offsetOutOfRange, to: .fetch).description)
             }
         }
+    }
+
+    // MARK: - Offsets without records
+
+    /// The source has deleted uncopied records. A mirror follows the log start, so it would have deleted them too.
+    private func resume(at start: Int64) {
+        // A demoted partition's own records are deleted only if the source is known to have had them.
+        guard let progress, start < MirroredBatches.offsetMax, !progress.isDemoted || progress.firstOffset < cursor.offset || completeAt > 0
+        else { return expire(before: start) }
+        guard log.endOffset == cursor.offset else { return reset() }
+        (startPastCursor, overlap, state) = (start, nil, .fetching)
+    }
+
+    /// - Returns: false if the copy cannot continue.
+    private func skip(to offset: Int64) -> Bool {
+        guard offset > cursor.offset else { return true }
+        guard log.openTransactions.count <= offset - cursor.offset else {
+            expire(before: offset)
+            return false
+        }
+        do throws(StorageError) {
+            try log.skip(to: offset, epoch: cursor.epoch)
+        } catch {
+            fail("the offsets that the source has deleted cannot be skipped: \(error.cause)")
+            return false
+        }
+        partition.report(.warning, "continues at offset \(offset), because the source has deleted the records from \(cursor.offset) on")
+        cursor.offset = offset
+        // No record is left that a missed tombstone could concern.
+        if log.tombstoneMilliseconds != nil { samples = LagSamples(completeAt: partition.wallTime) }
+        return true
+    }
+
+    private func closeEndGap() {
+        guard log.tombstoneMilliseconds != nil, isConfirmedByFetcher, let fetcher, let end = sourceEnds?.end, end > cursor.offset,
+            end < MirroredBatches.offsetMax
+        else { return endGap = nil }
+        // Other partitions may keep the live fetcher from ever getting an empty response.
+        if fetcher.isLive { return chooseFetcher(hasCaughtUp: false) }
+        guard fetcher.emptyResponses >= 2 else { return }
+        if endGap?.offsets != cursor.offset..<end { endGap = EndGap(cursor.offset..<end, of: partition, epochBefore: cursor.epoch) }
+        guard let batch = endGap?.advance(), enqueue(batch) else { return }
+        join(nil)
+        partition.wake()
     }
 
     // MARK: - Fetching
@@ -279,7 +316,7 @@ final class PartitionCopier {
         }
         if let start = startPastCursor {
             if batches.isEmpty, offsets.end > start { return }
-            guard batches.first?.header.baseOffset == cursor.offset else { return expire(before: start) }
+            guard skip(to: min(start, batches.first?.header.baseOffset ?? start)) else { return }
             startPastCursor = nil
         }
         if let own = overlap {
@@ -311,27 +348,22 @@ final class PartitionCopier {
             if pending.isEmpty { diverge(at: header.baseOffset) } else { fail("the source has sent offset \(header.baseOffset) twice") }
         } else if header.sizeInBytes > host.batchBytesMax {
             fail("the batch at offset \(header.baseOffset) has \(header.sizeInBytes) bytes, more than socket.request.max.bytes allows")
-        } else if header.baseOffset > cursor.offset || !MirroredBatches.isComplete(header), mayHaveMissedTombstones {
+        } else if header.baseOffset > cursor.offset || !MirroredBatches.isComplete(header), tombstoneRisk == .reached {
             stop(
                 "the source has compacted the records at offset \(cursor.offset) while the mirror lagged by more than "
                     + "delete.retention.ms, so tombstones and transaction markers may be missing")
         } else {
             pending.append(batch)
-            pendingBytes += header.sizeInBytes
-            host.countBuffered(header.sizeInBytes)
             cursor = (header.nextOffset, header.partitionLeaderEpoch)
             return true
         }
         return false
     }
 
-    /// A tombstone lasts `delete.retention.ms` after it was written, and as long after the source removed the record that it deletes.
-    private var mayHaveMissedTombstones: Bool {
-        guard let retention = log.tombstoneMilliseconds, let progress, log.endOffset > log.startOffset else { return false }
-        let now = partition.wallTime
-        let isFirstCopy = !progress.isDemoted && completeAt <= progress.begunAt
-        return now - completeAt > max(retention, isFirstCopy ? host.pacing.firstCopyMin.milliseconds : 0)
-    }
+    private var tombstoneRisk: TombstoneRisk { TombstoneRisk(of: partition, completeAt: completeAt) }
+
+    /// A demoted partition's lag is unknown until it has caught up once.
+    private var isOverdue: Bool { (sourceEnds?.end ?? 0) > cursor.offset && tombstoneRisk != .absent && completeAt > 0 }
 
     private func chooseFetcher(hasCaughtUp: Bool) {
         if hasCaughtUp {
@@ -346,24 +378,12 @@ final class PartitionCopier {
     // MARK: - Appending
 
     private func proposePending() {
-        log.evictProducersIfFull()
-        while let batch = pending.first {
-            do throws(StorageError) {
-                try log.append(batch)
-            } catch {
-                let since = blockedSince ?? partition.now
-                blockedSince = since
-                guard partition.now - since >= host.pacing.holdMax else { return partition.wakeAfterPause() }
-                // The memory is better used for other partitions.
-                return fail(error == .diskFull ? "the leader's disk is full" : "the partition's replicas do not accept records")
-            }
-            pending.removeFirst()
-            (pendingBytes, blockedSince) = (pendingBytes - batch.header.sizeInBytes, nil)
-            host.countBuffered(-batch.header.sizeInBytes)
-            copiedBytes += Int64(batch.header.sizeInBytes)
-            partition.directWrites.noteCopied(batch.header, at: partition.now)
-            partition.succeed()
+        do throws(StorageError) {
+            try pending.propose()
+        } catch {
+            // The memory is better used for other partitions.
+            return fail(error == .diskFull ? "the leader's disk is full" : "the partition's replicas do not accept records")
         }
-        if let start = sourceOffsets?.start { log.followLogStart(start) }
+        if pending.isEmpty, let start = sourceOffsets?.start { log.followLogStart(start) }
     }
 }

@@ -5,8 +5,17 @@ import KafkaProtocol
 
 /// Fetches for many partitions from one broker of the source, in a fetch session (KIP-227). Idle partitions cost it nothing.
 ///
-/// A broker has two fetchers. The *live* one polls for partitions that have caught up. The other one serves backlogs, which may be slow.
+/// A broker has one fetcher for each role.
 final class SourceFetcher {
+    enum Role {
+        /// Polls for partitions that have caught up.
+        case live
+        /// Serves backlogs, which may be slow.
+        case backlog
+        /// Serves the backlogs that cannot wait for the link's rate. See ``TombstoneRisk``.
+        case overdue
+    }
+
     private struct Member {
         let copier: PartitionCopier
         let source: SourceLeader
@@ -14,7 +23,9 @@ final class SourceFetcher {
         var isRequested = false
     }
 
-    let isLive: Bool
+    let role: Role
+    /// How many of the last responses had no records at all, so that no partition was left out for their size.
+    private(set) var emptyResponses = 0
     /// The wall time at which the last successful request was sent. A member that it did not return had no new records by then.
     private(set) var confirmedAt: Int64 = 0
     private let channel: SourceChannel
@@ -32,11 +43,13 @@ final class SourceFetcher {
     private var disconnects = 0
     private var isFetching = false
 
-    init(_ channel: SourceChannel, isLive: Bool, link: SourceLink, host: MirrorHost) {
-        (self.channel, self.isLive, self.link, self.host) = (channel, isLive, link, host)
+    init(_ channel: SourceChannel, role: Role, link: SourceLink, host: MirrorHost) {
+        (self.channel, self.role, self.link, self.host) = (channel, role, link, host)
     }
 
     var isActive: Bool { !members.isEmpty }
+    var isLive: Bool { role == .live }
+    private var rate: Int64? { role == .overdue ? nil : link?.rate }
 
     func add(_ copier: PartitionCopier, source: SourceLeader) {
         if members.isEmpty, !isFetching { (disconnects, session.epoch, topicNames) = (channel.disconnects, 0, [:]) }
@@ -62,7 +75,7 @@ final class SourceFetcher {
         invited = [:]
         guard !members.isEmpty, host.hasMemory else { return }
         var bytesMax = host.fetchBytesMax
-        if let rate = link.rate {
+        if let rate {
             // Live partitions may run further into debt, so a backlog gets only what they leave.
             let wait = host.rates.debt(of: link.name, at: host.runtime.now) - .seconds(isLive ? 2 : 0)
             guard wait <= .zero || changed.contains(where: { members[$0]?.copier.needsSourceEnd == true }) else {
@@ -139,12 +152,12 @@ final class SourceFetcher {
         }
         let continues = response.sessionId != 0 && session.epoch == epoch
         session = (response.sessionId, continues ? epoch % .max + 1 : 0)
-        var bytes = 0
+        let bytes = response.responses.reduce(0) { sum, topic in topic.partitions.reduce(sum) { $0 + ($1.records?.count ?? 0) } }
+        emptyResponses = bytes == 0 && response.throttleTimeMs == 0 ? emptyResponses + 1 : 0
         for topic in response.responses {
             let name = topic.topicId == .zero ? topic.topic : topicNames[topic.topicId] ?? ""
             for data in topic.partitions {
                 let key = SourcePartition(topic: name, index: data.partitionIndex)
-                bytes += data.records?.count ?? 0
                 guard let member = members[key], member.isRequested else { continue }
                 let offset = member.copier.fetchOffset
                 member.copier.receive(data, sentAt: sentAt)
@@ -155,7 +168,7 @@ final class SourceFetcher {
         }
         // A throttled response is empty, whatever the partitions have.
         if response.throttleTimeMs == 0 { confirmedAt = sentAt }
-        if bytes > 0, let link, let rate = link.rate { host.rates.charge(bytes, to: link.name, rate: rate, at: host.runtime.now) }
+        if bytes > 0, let link, let rate { host.rates.charge(bytes, to: link.name, rate: rate, at: host.runtime.now) }
     }
 
     private func failAll(_ reason: String) {

@@ -11,7 +11,10 @@ final class SourceLink {
         let queries: OffsetQueries
         let live: SourceFetcher
         let backlog: SourceFetcher
+        let overdue: SourceFetcher
         let producer: SourceProducer
+
+        var fetchers: [SourceFetcher] { [live, backlog, overdue] }
     }
 
     let name: String
@@ -30,13 +33,15 @@ final class SourceLink {
     func broker(_ id: Int32) -> Broker? {
         if let known = brokers.first(where: { $0.id == id }) { return known }
         guard let control = client.channel(to: id), let live = client.channel(to: id, for: .fetch),
-            let backlog = client.channel(to: id, for: .backlog), let produce = client.channel(to: id, for: .produce)
+            let backlog = client.channel(to: id, for: .backlog), let overdue = client.channel(to: id, for: .overdue),
+            let produce = client.channel(to: id, for: .produce)
         else { return nil }
         brokers.append(
             Broker(
                 id: id, queries: OffsetQueries(control, timeout: host.pacing.queryTimeout),
-                live: SourceFetcher(live, isLive: true, link: self, host: host),
-                backlog: SourceFetcher(backlog, isLive: false, link: self, host: host),
+                live: SourceFetcher(live, role: .live, link: self, host: host),
+                backlog: SourceFetcher(backlog, role: .backlog, link: self, host: host),
+                overdue: SourceFetcher(overdue, role: .overdue, link: self, host: host),
                 producer: SourceProducer(produce, timeout: host.pacing.transferTimeout)))
         return brokers.last
     }
@@ -48,8 +53,7 @@ final class SourceLink {
         for broker in brokers {
             broker.producer.flush()
             broker.queries.flush()
-            broker.live.flush()
-            broker.backlog.flush()
+            for fetcher in broker.fetchers { fetcher.flush() }
         }
     }
 

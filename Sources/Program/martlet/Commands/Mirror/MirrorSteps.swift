@@ -118,7 +118,7 @@ struct RecopyMirror: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recopy", abstract: "Discard stopped partitions, and copy them again.",
         discussion: """
-            A partition stops if the source was truncated, or if records expired there unread. This command also mirrors a \
+            A partition stops if the source was truncated, or has compacted unread tombstones. This command also mirrors a \
             topic again that was deleted here.
 
             EXAMPLES

@@ -45,8 +45,7 @@ struct CopyCheck {
             guard twin.bytes == batch.bytes || isCompacted && isRemainder(batch, of: twin) else { return "it differs from the original" }
         }
         for record in covered.flatMap(\.records) where !batch.records.contains(record) && record.offset >= end {
-            // Only a new copy may begin after records that have expired.
-            guard isCompacted || end == 0, original.mayLack(record, isCompacted: isCompacted) else {
+            guard original.mayLack(record, isCompacted: isCompacted) else {
                 return "the record at offset \(record.offset) was skipped"
             }
         }

@@ -70,12 +70,20 @@ struct TroubledSource {
         }
     }
 
+    /// The source deletes records before they are copied. The mirror would have deleted them too, so it continues by itself.
     func expire() throws(SimulationFailure) {
         try stopApplications()
-        try expectStop(of: victim, cutsLink: true) { () throws(SimulationFailure) in
-            try stage.write(3, to: victim, in: source)
-            try stage.admin(source).trim(victim, before: source.log(victim).end - pair.random.pick(0, 1))
-        }
+        pair.network.cut()
+        try stage.write(3, to: victim, in: source)
+        try stage.admin(source).trim(victim, before: source.log(victim).end - pair.random.pick(0, 1))
+        pair.network.restore()
+        pair.faults.strikeSites(within: .milliseconds(200))
+        try stage.checks.checkMirror([victim], in: target)
+        try stage.write(1, to: victim, in: source)
+        try stage.awaitCalm()
+        try stage.checks.checkMirror(stage.partitions, in: target)
+        try stage.checks.checkEpochs([victim], in: target)
+        try stage.checks.expectNoProblem(in: target)
     }
 
     /// Compaction removes a tombstone before the mirror has read it.

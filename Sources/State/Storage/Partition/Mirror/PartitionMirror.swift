@@ -109,17 +109,40 @@ package struct PartitionMirror {
         }
     }
 
-    package func abort(_ open: MirroredTransaction) throws(StorageError) {
+    package func abort(_ open: MirroredTransaction) throws(StorageError) { try abort(open, epoch: leaderEpoch) }
+
+    private func abort(_ open: MirroredTransaction, epoch: Int32) throws(StorageError) {
         let marker: RecordBatch
         do throws(RecordsError) {
             marker = try RecordBatch(
                 parsing: RecordBatch.endOfTransaction(
                     .abort(coordinatorEpoch: 0), producerID: open.producerID, producerEpoch: open.producerEpoch,
-                    timestamp: partition.environment.clock.wallTime.milliseconds, baseOffset: nextOffset, leaderEpoch: leaderEpoch))
+                    timestamp: partition.environment.clock.wallTime.milliseconds, baseOffset: nextOffset, leaderEpoch: epoch))
         } catch {
             violated("encoding a transaction marker must not fail: \(error)")
         }
         try append(marker)
+    }
+
+    /// A batch without records, which moves the log end to `end`.
+    package static func placeholder(endingAt end: Int64, epoch: Int32) -> RecordBatch {
+        do throws(RecordsError) {
+            return try RecordBatch(parsing: RecordBatchBuilder.empty(at: end - 1, leaderEpoch: epoch))
+        } catch {
+            violated("an empty batch must be valid: \(error)")
+        }
+    }
+
+    /// Empties the log, and continues it at a later offset. Nothing may be in flight, and each open transaction needs one skipped offset.
+    ///
+    /// The markers of the open transactions may be among the skipped offsets, so it aborts them. Their records are deleted first, so no
+    /// consumer sees that outcome. A transaction that continues on the source opens again with its next batch.
+    package func skip(to offset: Int64, epoch: Int32) throws(StorageError) {
+        try requireLeadership()
+        try partition.propose(RetentionCommand.advanceLogStart(endOffset)) { _ in }
+        for open in openTransactions { try abort(open, epoch: epoch) }
+        if nextOffset < offset { try append(Self.placeholder(endingAt: offset, epoch: epoch)) }
+        try partition.propose(RetentionCommand.advanceLogStart(offset)) { _ in }
     }
 
     /// Deletes the records below an offset, unless an earlier command is still in flight.
