@@ -224,6 +224,34 @@ import Testing
         #expect(try mirror.report.phase == .stopped && mirror.report.endOffset == 0)
     }
 
+    @Test(arguments: [false, true]) func aSourceWithoutTopicIDsIsRecognizedByTheLastBatch(isRecreated: Bool) throws {
+        source.topicID = .zero
+        for _ in 0..<2 { try source.append(batch(2)) }
+        try mirror.enter(.copying)
+        source.isDown = true
+        try mirror.run()
+        if isRecreated { source.log = [] }
+        for _ in 0..<3 { try source.append(batch(2, of: "new")) }
+        source.isDown = false
+        try mirror.run(for: .seconds(1))
+        let report = try mirror.report
+        #expect(report.phase == (isRecreated ? .stopped : .copying) && report.endOffset == (isRecreated ? 4 : 10))
+    }
+
+    @Test func aFetchIsOutOfRangeOnlyIfItIsPastTheSourcesCurrentEnd() throws {
+        try source.append(batch(30))
+        try mirror.enter(.copying)
+        source.held = [.fetch]
+        try source.append(batch(10))
+        let client = mirror.node.connect()
+        try mirror.node.send(NodeFixture.fetch(from: 100, maxWaitMs: 20_000), version: 12, on: client)
+        #expect(try mirror.fetch(from: 40).errorCode == .none)
+        try mirror.run(for: .seconds(7))
+        let responses = try mirror.node.answers(client, version: 12, as: FetchResponse.self)
+        #expect(responses.map { $0.responses[0].partitions[0].errorCode } == [.offsetOutOfRange])
+        #expect(try mirror.fetch(from: 40).errorCode == .none && mirror.report.sourceEndOffset == 30)
+    }
+
     @Test(arguments: [false, true]) func aGapStopsACompactedTopicOnlyAfterALongOutage(hasOutage: Bool) throws {
         mirror.commit([
             .setTopicConfigs(

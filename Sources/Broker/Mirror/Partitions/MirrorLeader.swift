@@ -16,6 +16,7 @@ final class MirrorLeader: MirrorLeading {
     var isAwake = false
     private let copier: PartitionCopier
     private let forwarder: WriteForwarder
+    private let positions: PositionsPastEnd
     private var writeBack: WriteBack?
     private var divergent: DivergentRecords?
     /// The query for the source's end that a drain or the watch has made, and its result.
@@ -26,6 +27,7 @@ final class MirrorLeader: MirrorLeading {
 
     init(_ partition: MirroredPartition) {
         (self.partition, copier, forwarder) = (partition, PartitionCopier(partition), WriteForwarder(partition))
+        positions = PositionsPastEnd(partition)
         lagSavedAt = partition.now
         partition.log.attach(self)
     }
@@ -78,6 +80,8 @@ final class MirrorLeader: MirrorLeading {
         guard log.isMirror, !copier.isFollowing, log.progress?.stop == nil, !partition.isRecreated else { return false }
         return partition.trouble.map { partition.now - $0.since < partition.host.pacing.holdMax } ?? true
     }
+
+    func isPastSourceEnd(_ offset: Int64) -> Bool { positions.isOutOfRange(offset) }
 
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 
@@ -218,6 +222,7 @@ final class MirrorLeader: MirrorLeading {
         writeBack?.recheck()
         advance()
         checkSourceEnd()
+        if log.isMirror, copier.isFollowing { positions.check() }
         saveLag()
     }
 

@@ -25,7 +25,7 @@ final class PartitionCopier {
     private weak var fetcher: SourceFetcher?
     /// The offset after the fetched batches, and the epoch of the last one.
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
-    /// The last batch that a demoted partition wrote itself. Two clusters may have used one epoch for different records.
+    /// The last batch, while it must be compared with the source's. Two clusters or two topics may have used one epoch for other records.
     private var overlap: RecordBatchHeader?
     /// The source's log start while it is past the cursor. It may be inside a batch.
     private var startPastCursor: Int64?
@@ -176,7 +176,8 @@ final class PartitionCopier {
         } else {
             staleSince = nil
         }
-        compare(EpochComparison(log.epochs, logEnd: log.endOffset), thenLastBatch: endsWithOwnRecords)
+        let lacksTopicID = source.topicID == .zero || partition.order.sourceTopicID == .zero
+        compare(EpochComparison(log.epochs, logEnd: log.endOffset), thenLastBatch: endsWithOwnRecords || lacksTopicID)
     }
 
     private func compare(_ comparison: EpochComparison, thenLastBatch: Bool) {
@@ -320,12 +321,14 @@ final class PartitionCopier {
             startPastCursor = nil
         }
         if let own = overlap {
-            guard let theirs = batches.first?.header else { return }
-            if theirs.baseOffset < own.nextOffset {
+            if let theirs = batches.first?.header, theirs.baseOffset < own.nextOffset {
                 guard BatchChecksum(own).matches(BatchChecksum(theirs)) else {
                     return diverge(at: log.epochs.entries.last?.startOffset ?? log.startOffset)
                 }
                 batches.removeFirst()
+            } else if batches.isEmpty {
+                // Compaction may have left a gap at the end of the source's log.
+                guard log.tombstoneMilliseconds != nil, progress?.isDemoted == false, fetcher?.emptyResponses ?? 0 > 0 else { return }
             }
             overlap = nil
         }

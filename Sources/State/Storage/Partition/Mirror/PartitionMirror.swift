@@ -15,6 +15,8 @@ package protocol MirrorLeading: AnyObject {
     func expectedEnd(committedOnly: Bool) -> Int64?
     /// Whether the copy is, or may be, working through a backlog.
     var isCatchingUp: Bool { get }
+    /// Whether the source would reject a fetch at this offset, which is past the log end. False until the source has confirmed that.
+    func isPastSourceEnd(_ offset: Int64) -> Bool
     /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
     func holds(_ batch: AppendBatch) -> Bool
     func forward(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
@@ -176,6 +178,9 @@ package struct PartitionMirror {
     }
 
     // MARK: - Reading
+
+    /// Has the waiting fetches read again.
+    package func wakeConsumers() { partition.waiters.wakeAll() }
 
     /// Reads committed batches from the log or from tiered storage, beginning with the one that holds or follows an offset.
     package func read(from offset: Int64, bytesMax: Int, done: @escaping (Result<ByteBuffer, StorageError>) -> Void) {

@@ -48,10 +48,14 @@ struct ReadAdmission {
         // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
         // end.
         let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
-        // So does a consumer that has read further on a mirror's source.
-        guard request.offset >= outcome.logStart, request.offset <= offsetMax || partition.isMirror else { throw outOfRange }
+        guard request.offset >= outcome.logStart, request.offset <= offsetMax || mayBeOnSource(request.offset) else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
         return outcome
+    }
+
+    /// A consumer that has read further on a mirror's source waits too.
+    private func mayBeOnSource(_ offset: Int64) -> Bool {
+        partition.isMirror && partition.leadership?.mirror?.isPastSourceEnd(offset) != true
     }
 
     /// Detects a consumer whose last record is of an epoch that ended earlier in this log (KIP-320 with KIP-595).
