@@ -1,5 +1,6 @@
 import DequeModule
 import Environment
+import KafkaProtocol
 import NIOCore
 import Storage
 
@@ -36,12 +37,33 @@ package final class AppendQueues: CorePart {
     static func part(of core: GatewayCore) -> AppendQueues { core.appendQueues }
 
     /// Appends a batch after those that are waiting for its partition.
+    /// - Parameter deadline: a batch that still waits then is rejected, and never written.
     func append(
-        _ batch: AppendBatch, to group: RaftGroupID, from client: ClientShare, done: @escaping (Result<AppendOutcome, StorageError>) -> Void
+        _ batch: AppendBatch, to group: RaftGroupID, from client: ClientShare, until deadline: Instant? = nil,
+        done: @escaping (Result<AppendOutcome, StorageError>) -> Void
     ) {
         guard mustWait(batch, for: group) else { return engine.append(batch, to: group, done: done) }
+        if let deadline { return hold(batch, for: group, from: client, until: deadline, done: done) }
         let isQueued = enqueue(batch, for: group, from: client) { [engine] in engine.append(batch, to: group, done: done) }
         if !isQueued { done(.failure(.overloaded)) }
+    }
+
+    private func hold(
+        _ batch: AppendBatch, for group: RaftGroupID, from client: ClientShare, until deadline: Instant,
+        done: @escaping (Result<AppendOutcome, StorageError>) -> Void
+    ) {
+        var timer: Timers.ID?
+        let isQueued = enqueue(batch, for: group, from: client) { [engine, runtime] in
+            guard let pending = timer.take() else { return }
+            runtime.cancelTimer(pending)
+            engine.append(batch, to: group, done: done)
+        }
+        guard isQueued else { return done(.failure(.overloaded)) }
+        timer = runtime.setTimer(at: deadline) { [engine] in
+            guard timer.take() != nil else { return }
+            engine.noteRejected(batch, in: group)
+            done(.failure(.notForwarded(.notEnoughReplicas, reason: "The topic is a mirror, and could not forward the records in time")))
+        }
     }
 
     func mustWait(_ batch: AppendBatch, for group: RaftGroupID) -> Bool { queues[group] != nil || engine.isBusy(for: batch, in: group) }

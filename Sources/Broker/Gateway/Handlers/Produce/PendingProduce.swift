@@ -17,6 +17,8 @@ final class PendingProduce {
         var place: (Int, Int)
         /// -1 unless the topic uses LogAppendTime.
         var appendTime: Int64
+        /// How long a mirror may hold the batch.
+        var holdsUntil: Instant?
     }
 
     /// Shorter timeouts are raised to this. Some clients send 0, because they assume that an append does not wait for a disk sync.
@@ -26,7 +28,8 @@ final class PendingProduce {
     private let handler: ProduceHandler
     private let acks: Int16
     private let transactionalID: String?
-    private let timeout: Duration
+    private let requestedTimeout: Duration
+    private var timeout: Duration
     private var topics: [ProduceRequest.TopicProduceData]
     private var response = ProduceResponse()
     private var open = 0
@@ -43,7 +46,8 @@ final class PendingProduce {
         self.handler = handler
         self.acks = message.acks
         self.transactionalID = message.transactionalId
-        self.timeout = max(Self.timeoutMin, .milliseconds(Int64(message.timeoutMs)))
+        self.requestedTimeout = message.timeoutMs > 0 ? .milliseconds(Int64(message.timeoutMs)) : Self.timeoutMin
+        self.timeout = max(Self.timeoutMin, requestedTimeout)
         // A topic without partitions is omitted from the response.
         self.topics = message.topicData.filter { !$0.partitionData.isEmpty }
         response.responses = topics.map { topic in
@@ -138,6 +142,8 @@ final class PendingProduce {
         let policy = handler.cluster.policy(of: record)
         let schemas = policy.schemas.map { TopicSchemaCheck($0, topic: record.name, registry: handler.registry) }
         let now = handler.runtime.environment.clock.wallTime.milliseconds
+        let isMirror = metadata.mirrors.hasLinks && metadata.mirrors[record.id]?.phase.followsSource == true
+        let holdsUntil = isMirror ? limitMirrorWaits() : nil
         for (partitionIndex, data) in topic.partitionData.enumerated() {
             guard data.index >= 0, Int(data.index) < record.partitions.count else {
                 failPartition(topicIndex, partitionIndex, .unknownTopicOrPartition)
@@ -145,7 +151,7 @@ final class PendingProduce {
             }
             let target = Target(
                 group: record.partitions[Int(data.index)].group, place: (topicIndex, partitionIndex),
-                appendTime: policy.settings.timestampType == .logAppendTime ? now : -1)
+                appendTime: policy.settings.timestampType == .logAppendTime ? now : -1, holdsUntil: holdsUntil)
             let batch = WorkerValidation.Batch(
                 records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now, schemas: schemas)
             if deferred.isEmpty, schemas?.rules.parsesSchemas != true,
@@ -158,8 +164,18 @@ final class PendingProduce {
         }
     }
 
+    /// A mirror's waits are far longer than a disk sync, so they end at the request's own timeout. A held batch is rejected just before
+    /// that: if it were written after its client has given up, each retry would be a duplicate.
+    /// - Returns: when a hold must end.
+    private func limitMirrorWaits() -> Instant? {
+        guard acks != 0 else { return nil }
+        // With acks=1, Kafka never lets a write time out.
+        if acks == -1 { timeout = requestedTimeout }
+        return handler.runtime.now + (requestedTimeout - min(requestedTimeout / 4, .milliseconds(100)))
+    }
+
     private func append(_ validated: BatchVerdict, to target: Target) {
-        let (group, place, appendTime) = (target.group, target.place, target.appendTime)
+        let (group, place, appendTime, holdsUntil) = (target.group, target.place, target.appendTime, target.holdsUntil)
         let batch: RecordBatch
         switch validated {
         case .accepted(let valid), .schemaUnknown(let valid): batch = valid
@@ -178,7 +194,7 @@ final class PendingProduce {
         let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
             return handler.appendQueues.on(handler.localNode.owner(of: group)) { owner, done in
-                owner.append(append, to: group, from: client, done: done)
+                owner.append(append, to: group, from: client, until: holdsUntil, done: done)
             } done: { [self] outcome in
                 recordOutcome(place, group, outcome, appendTime: appendTime)
             }

@@ -1,0 +1,45 @@
+import ClusterMetadata
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import KafkaRecords
+import Mirror
+import NIOCore
+import NodeFixtures
+import Synchronization
+import Testing
+
+@Suite struct MirrorForwardingTests {
+    private let mirror: MirrorFixture
+    private var source: ScriptedSource { mirror.source }
+
+    init() throws {
+        mirror = try MirrorFixture()
+        try mirror.enter(.copying)
+    }
+
+    /// The errors that arrive within the request's timeout.
+    private func produce(_ batch: ByteBuffer, acks: Int16, timeout: Int32) throws -> [ErrorCode] {
+        var request = NodeFixture.produce(batch)
+        (request.acks, request.timeoutMs) = (acks, timeout)
+        let client = mirror.node.connect()
+        try mirror.node.send(request, version: 9, on: client)
+        mirror.node.advance(by: .milliseconds(timeout * 9 / 10))
+        mirror.node.advance(by: .milliseconds(timeout / 10))
+        return try mirror.node.answers(client, version: 9, as: ProduceResponse.self).map { $0.responses[0].partitionResponses[0].errorCode }
+    }
+
+    @Test(arguments: [50, 250, 1500] as [Int32]) func aForwardedWriteEndsAtItsTimeout(timeout: Int32) throws {
+        #expect(try produce(batch(), acks: -1, timeout: timeout) == [.requestTimedOut])
+    }
+
+    @Test(arguments: [(50, 1), (50, -1), (250, 1), (1500, 1)] as [(Int32, Int16)])
+    func aWriteThatAPromotionHoldsEndsInTimeAndIsNeverWritten(timeout: Int32, acks: Int16) throws {
+        try mirror.enter(.draining)
+        let patient = try mirror.send(batch(of: "patient"))
+        for _ in 0..<2 { #expect(try produce(batch(), acks: acks, timeout: timeout) == [.notEnoughReplicas]) }
+        try mirror.promote()
+        #expect(try mirror.results(patient).map(\.baseOffset) == [0])
+        #expect(try mirror.produce(batch()).baseOffset == 1)
+    }
+}
