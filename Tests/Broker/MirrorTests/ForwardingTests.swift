@@ -18,6 +18,31 @@ import Testing
         try mirror.enter(.copying)
     }
 
+    /// How many requests wait on each connection, while the source holds Produce.
+    private var waitingWrites: [Int] {
+        let writes = source.connector.requests.withLock { $0 }.filter { $0.frame.getInteger(at: 4, as: Int16.self) == 0 }
+        return Dictionary(grouping: writes) { ObjectIdentifier($0.connection) }.values.map(\.count).sorted()
+    }
+
+    @Test(arguments: [false, true]) func concurrentProducersOfAPartitionDoNotWaitForEachOther(isIdempotent: Bool) throws {
+        source.held = [.produce]
+        let clients = try (0..<10 as Range<Int64>).map { try mirror.send(batch(producer: isIdempotent ? $0 : -1)) }
+        try mirror.run()
+        #expect(waitingWrites == Array(repeating: 1, count: 10))
+        source.held = []
+        #expect(try clients.flatMap(mirror.results).map(\.baseOffset).sorted() == Array(0..<10))
+    }
+
+    @Test func aProducersBatchesShareOneConnection() throws {
+        #expect(try mirror.produce(batch(producer: 1)).baseOffset == 0)
+        source.held = [.produce]
+        _ = try mirror.send(batch(), batch(), batch())
+        // An idempotent producer keeps its order when it reconnects.
+        for sequence: Int32 in 1...2 { _ = try mirror.send(batch(producer: 1, sequence: sequence)) }
+        try mirror.run()
+        #expect(waitingWrites == [2, 3])
+    }
+
     /// The errors that arrive within the request's timeout.
     private func produce(_ batch: ByteBuffer, acks: Int16, timeout: Int32) throws -> [ErrorCode] {
         var request = NodeFixture.produce(batch)

@@ -1,4 +1,4 @@
-"""The figures of mirrors on three nodes: `python -m measurements.mirror [--scale S] [backlog|lag|rest|migration|crashes]...`.
+"""The figures of mirrors on three nodes: `python -m measurements.mirror [--scale S] [backlog|lag|forwarding|rest|migration|crashes]...`.
 
 The source is a second cluster of three nodes, or MARTLET_MIRROR_SOURCE. A scale below 1 gives a short trial.
 """
@@ -14,6 +14,8 @@ import subprocess
 import tempfile
 import time
 from typing import Any
+
+from confluent_kafka import Producer
 
 from harness.batches import headers
 from harness.figures import cpu, report
@@ -86,6 +88,33 @@ def lag(link: Link, scale: float) -> None:
     report("lag", records_per_second=rate, p50_ms=statistics.median(delays), p99_ms=sorted(delays)[len(delays) * 99 // 100], max_ms=max(delays))
 
 
+def synchronous_rate(site: Site, topic: str, seconds: float) -> float:
+    """Of ten producers that each write one record at a time to partition 0."""
+    producers = [site.producer({"linger.ms": 0}) for _ in range(10)]
+    for producer in producers:
+        site.write(topic, 1, producer=producer)
+    end = time.monotonic() + seconds
+
+    def count(producer: Producer) -> int:
+        written = 0
+        while time.monotonic() < end:
+            written += len(site.write(topic, 1, producer=producer))
+        return written
+
+    with concurrent.futures.ThreadPoolExecutor(len(producers)) as pool:
+        return sum(pool.map(count, producers)) / seconds
+
+
+def forwarding(link: Link, scale: float) -> None:
+    """The goal is 0.8 of the direct rate. The mirror copies the records in both runs."""
+    seconds, topic = max(2, 10 * scale), link.source.create(link.name)
+    link.source.write(topic, 1)
+    link.create()
+    link.wait_until_copied(topic)
+    direct, forwarded = (synchronous_rate(site, topic, seconds) for site in (link.source, link.target))
+    report("forwarding", direct_per_second=direct, forwarded_per_second=forwarded, ratio=forwarded / direct)
+
+
 def connections(link: Link) -> int:
     """From all nodes to the source."""
     ports = {address.rsplit(":", 1)[1] for address in link.source.address.split(",")}
@@ -120,7 +149,7 @@ def migrate(link: Link, crashes: bool) -> None:
     report("the whole migration", minutes=(ended - began) / 60, records=records, **migration.pauses(began, ended))
 
 
-FIGURES = {"backlog": backlog, "lag": lag, "rest": rest}
+FIGURES = {"backlog": backlog, "lag": lag, "forwarding": forwarding, "rest": rest}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)

@@ -5,7 +5,7 @@ import KafkaProtocol
 
 /// One core's connections to the source of a link. The partitions add their work, and ``flush()`` sends it in shared requests.
 final class SourceLink {
-    /// Each part has its own connection, which it opens when it first has work.
+    /// Each part has its own connections, which it opens when it first has work.
     struct Broker {
         let id: Int32
         let queries: OffsetQueries
@@ -33,9 +33,9 @@ final class SourceLink {
     func broker(_ id: Int32) -> Broker? {
         if let known = brokers.first(where: { $0.id == id }) { return known }
         guard let control = client.channel(to: id), let live = client.channel(to: id, for: .fetch),
-            let backlog = client.channel(to: id, for: .backlog), let overdue = client.channel(to: id, for: .overdue),
-            let produce = client.channel(to: id, for: .produce)
+            let backlog = client.channel(to: id, for: .backlog), let overdue = client.channel(to: id, for: .overdue)
         else { return nil }
+        let produce = (0..<SourceProducer.channelsMax).compactMap { client.channel(to: id, for: .forward($0)) }
         brokers.append(
             Broker(
                 id: id, queries: OffsetQueries(control, timeout: host.pacing.queryTimeout),

@@ -109,7 +109,7 @@ final class WriteBack {
         let bytes = MirroredBatches.reissued(batch, producerID: Self.producerIDMin + progress.promotionOffset, sequence: sequence)
         (cursor, flights) = (header.nextOffset, flights + 1)
         host.countBuffered(header.sizeInBytes)
-        producer.add(bytes, to: partition.key) { [weak self, unowned host] outcome in
+        producer.add(bytes, to: partition.key, from: .writeBack) { [weak self, unowned host] outcome in
             host.countBuffered(-header.sizeInBytes)
             host.requestPass()
             self?.receive(outcome, for: header)

@@ -109,7 +109,9 @@ final class WriteForwarder {
         partition.directWrites.expect(batch.recordCount, of: batch.producerID, at: partition.now)
         flights.append(Flight(number: flightCount, batch: batch, done: done))
         (attempt, held, self.producer) = (partition.attempt, nil, producer)
-        producer.add(batch.bytes, to: partition.key) { [weak self, unowned host = partition.host, number = flightCount] outcome in
+        let sender: SourceProducer.Sender = batch.producerID >= 0 ? .producer(batch.producerID) : .client(batch.connection)
+        let number = flightCount
+        producer.add(batch.bytes, to: partition.key, from: sender) { [weak self, unowned host = partition.host] outcome in
             self?.receive(outcome, for: number)
             host.requestPass()
         }

@@ -63,10 +63,12 @@ package struct AppendBatch: Sendable {
     package var transaction: UInt64?
     /// The leader epoch that the client expects; nil if it is not checked. No released version of Produce carries one.
     package var currentLeaderEpoch: Int32?
+    /// The client's connection. Without idempotence, only the batches of one connection have an order.
+    package var connection: ConnectionID?
 
     package init(
         bytes: ByteBuffer, recordCount: Int32, maxTimestamp: Int64, producerID: Int64 = -1, producerEpoch: Int16 = -1,
-        baseSequence: Int32 = -1, isTransactional: Bool = false, currentLeaderEpoch: Int32? = nil
+        baseSequence: Int32 = -1, isTransactional: Bool = false, currentLeaderEpoch: Int32? = nil, connection: ConnectionID? = nil
     ) {
         self.bytes = bytes
         self.recordCount = recordCount
@@ -76,6 +78,7 @@ package struct AppendBatch: Sendable {
         self.baseSequence = baseSequence
         self.isTransactional = isTransactional
         self.currentLeaderEpoch = currentLeaderEpoch
+        self.connection = connection
     }
 }
 

@@ -188,7 +188,7 @@ final class PendingProduce {
         let append = AppendBatch(
             bytes: batch.bytes, recordCount: header.recordCount, maxTimestamp: header.maxTimestamp, producerID: header.producerID,
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
-            isTransactional: header.isTransactional)
+            isTransactional: header.isTransactional, connection: request.connection.id)
         if validated.needsRegistry { return postpone(append, for: target) }
         open += 1
         let client = request.connection.memory.share
