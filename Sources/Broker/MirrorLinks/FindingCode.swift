@@ -18,8 +18,8 @@ struct FindingCode {
     /// The link cannot reach its source. Remedy: Check the source, or run `martlet mirror update`. If it is lost, run `martlet mirror
     /// promote --force`.
     static let sourceUnavailable = Self("source-unavailable", .blocker)
-    /// The source has lost, deleted or replaced records of a partition, so its copy has stopped. Remedy: Run `martlet mirror recopy`, or
-    /// keep the copy with `martlet mirror promote --force`.
+    /// The source has lost, compacted or replaced records of a partition, so its copy has stopped. Remedy: Run `martlet mirror recopy
+    /// --topics`, or keep the copy with `martlet mirror promote --force --topics`.
     static let partitionStopped = Self("partition-stopped", .blocker)
     /// A partition's copy makes no progress, or its records can no longer be written back to the source. Remedy: Check the source, and the
     /// ACLs of the link's user there. After a revert, follow the advice in the message.
@@ -46,11 +46,11 @@ struct FindingCode {
     /// The link cannot read a topic's settings on the source. Remedy: Allow the link's user Read and DescribeConfigs on the topic.
     static let topicDenied = Self("topic-denied", .blocker)
     /// A topic is deleted on the source, or hidden from the link's user. It blocks a recopy. Remedy: Check the source's ACLs. Or delete the
-    /// topic here too, or keep it with `martlet mirror promote --force`.
+    /// topic here too, or keep it with `martlet mirror promote --force --topics`.
     static let topicMissing = Self("topic-missing", .warning)
     /// This cluster rejects the creation of a topic, or a change to it. Remedy: Remove the reported cause. The link retries by itself.
     static let topicRejected = Self("topic-rejected", .blocker)
-    /// A topic is not copied, because it was deleted here. Remedy: To mirror it again, run `martlet mirror recopy`.
+    /// A topic is not copied, because it was deleted here. Remedy: To mirror it again, run `martlet mirror recopy --topics`.
     static let topicDeleted = Self("topic-deleted", .note)
     /// A topic is not copied, because it appeared after the link's promotion. Remedy: To mirror it, name it in `martlet mirror update
     /// --topics`.
@@ -61,7 +61,7 @@ struct FindingCode {
     /// --exclude-topics`.
     static let topicExists = Self("topic-exists", .blocker)
     /// A topic was deleted and created again on the source. Remedy: Delete the local topic to mirror the new one, or keep it with `martlet
-    /// mirror promote --force`.
+    /// mirror promote --force --topics`.
     static let topicRecreated = Self("topic-recreated", .blocker)
     /// A topic uses tiered storage on the source, but keeps all its records on the nodes' disks here. Remedy: Enable tiered storage for it
     /// with `martlet topics alter`.
@@ -186,11 +186,11 @@ struct FindingCode {
     /// lag.
     static let writeBackEnds = Self("write-back-ends", .warning)
     /// Topics accept no writes, because a reversal waits for the other cluster. Remedy: Restore the other cluster. If it is lost, run
-    /// `martlet mirror promote --force`.
+    /// `martlet mirror promote --force --topics`.
     static let reversalStuck = Self("reversal-stuck", .blocker)
     /// The link cannot be deleted, because some topics are still mirrors. Remedy: Promote them, or add `--delete-topics`.
     static let topicsMirrored = Self("topics-mirrored", .blocker)
-    /// The link cannot be deleted during a cut-over. Remedy: Wait, or run `martlet mirror promote --force`.
+    /// The link cannot be deleted during a cut-over. Remedy: Wait, or run `martlet mirror promote --force --topics`.
     static let topicsBusy = Self("topics-busy", .blocker)
 }
 

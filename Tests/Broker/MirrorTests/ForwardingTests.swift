@@ -49,8 +49,8 @@ import Testing
         (request.acks, request.timeoutMs) = (acks, timeout)
         let client = mirror.node.connect()
         try mirror.node.send(request, version: 9, on: client)
-        mirror.node.advance(by: .milliseconds(timeout * 9 / 10))
-        mirror.node.advance(by: .milliseconds(timeout / 10))
+        mirror.node.advance(by: .milliseconds(timeout - 1))
+        mirror.node.advance(by: .milliseconds(1))
         return try mirror.node.answers(client, version: 9, as: ProduceResponse.self).map { $0.responses[0].partitionResponses[0].errorCode }
     }
 

@@ -4,6 +4,8 @@ import contextlib
 import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
@@ -173,6 +175,12 @@ class Link:
     def finding(self, code: str) -> str:
         """Waits for findings of that kind, and returns their texts."""
         return self.wait(f"the finding {code}", lambda: "\n".join(found["text"] for found in self.status()["findings"] if found["code"] == code))
+
+    def remedy(self, code: str, command: str) -> list[str]:
+        """Waits for a finding of that kind, and returns the arguments of the `martlet` command that it advises."""
+        found = self.wait(f"the finding {code}", lambda: [found["remedy"] for found in self.status()["findings"] if found["code"] == code])
+        [line] = re.findall(f"`martlet ({command} [^`]*)`", found[0])
+        return shlex.split(line)
 
     def wait_until_copied(self, topic: str, partitions: int = 1) -> None:
         """Until both clusters have the same bytes. No partition may be empty."""

@@ -182,7 +182,9 @@ def test_a_recreated_topic_stops_only_its_own_mirror(link: Link) -> None:
     until("the health verdict shows it", lambda: broken in target.run("cluster", "status", status=None).stdout)
     source.write(sound, 5)
     link.wait_until_copied(sound)
-    target.run("topics", "delete", broken)
+    keep = link.remedy("topic-recreated", "mirror promote")
+    assert json.loads(target.run(*keep, "--json").stdout)["topics"] == [broken]
+    target.run(*link.remedy("topic-recreated", "topics delete"))
     link.wait_until_copied(broken)
 
 

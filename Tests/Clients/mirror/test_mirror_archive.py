@@ -45,8 +45,9 @@ def test_a_mirror_and_its_fresh_copy_are_archived(new_node: Callable[..., Node],
     shutil.move(tmp_path / "backup", origin.directory / "data")
     origin.start()
     link.wait("the mirror stops", lambda: link.states()[trimmed] == "stopped")
-    link.wait("the lost records are saved", lambda: target.run("mirror", "recopy", link.name, status=None).returncode == 0)
-    link.run("recopy", "--execute")
+    recopy = link.remedy("partition-stopped", "mirror recopy")
+    link.wait("the lost records are saved", lambda: target.run(*recopy, status=None).returncode == 0)
+    target.run(*recopy, "--execute")
     link.wait_until_copied(trimmed)
     until("only the archive has records", lambda: not any(figure(node, "martlet_topic_bytes", topic) for topic in topics.values()))
     for topic in topics.values():

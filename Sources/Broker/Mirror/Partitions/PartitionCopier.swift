@@ -353,7 +353,7 @@ final class PartitionCopier {
             fail("the batch at offset \(header.baseOffset) has \(header.sizeInBytes) bytes, more than socket.request.max.bytes allows")
         } else if header.baseOffset > cursor.offset || !MirroredBatches.isComplete(header), tombstoneRisk == .reached {
             stop(
-                "the source has compacted the records at offset \(cursor.offset) while the mirror lagged by more than "
+                "\(MirroredPartitionReport.compactedRecords) at offset \(cursor.offset) while the mirror lagged by more than "
                     + "delete.retention.ms, so tombstones and transaction markers may be missing")
         } else {
             pending.append(batch)

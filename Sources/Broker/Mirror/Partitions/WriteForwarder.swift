@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Gateway
 import KafkaMessages
@@ -51,6 +52,7 @@ final class WriteForwarder {
     var isIdle: Bool { flights.isEmpty }
     private var isReadOnly: Bool { !partition.order.forwardsWrites && partition.order.step == .copy }
     private var log: PartitionMirror { partition.log }
+    private var promoteCommand: String { "`martlet mirror promote \(partition.order.link) \(TopicsOption.naming([partition.key.topic]))`" }
 
     func holds(_ batch: AppendBatch) -> Bool {
         let (now, holdMax) = (partition.now, partition.host.pacing.holdMax)
@@ -96,11 +98,11 @@ final class WriteForwarder {
 
     func forward(_ batch: AppendBatch, done: @escaping Completion) {
         guard !batch.isTransactional else {
-            let reason = "Topic \(partition.key.topic) is a mirror, and accepts transactions only after `martlet mirror promote`"
+            let reason = "Topic \(partition.key.topic) is a mirror, and accepts transactions only after \(promoteCommand)"
             return done(.failure(.notForwarded(.invalidTxnState, reason: reason)))
         }
         // The error is retriable, so that producers which a failover has sent here go on after the promotion.
-        guard !isReadOnly else { return reject(batch, unavailable("its link is read-only until `martlet mirror promote`"), done) }
+        guard !isReadOnly else { return reject(batch, unavailable("its link is read-only until \(promoteCommand)"), done) }
         guard partition.now >= rejectsUntil, canSend(batch), let source = partition.source,
             let producer = partition.link?.broker(source.broker)?.producer
         else { return reject(batch, unavailable(partition.trouble?.text ?? "its writes are paused"), done) }

@@ -28,6 +28,11 @@ struct LinkFindings {
 
     // MARK: - Partitions
 
+    /// - Parameter partitions: their names, such as `orders-0`.
+    private func topicRemedy(_ partitions: [String]) -> TopicRemedy {
+        TopicRemedy(link: link, topics: partitions.map { String($0[..<($0.lastIndex(of: "-") ?? $0.endIndex)]) })
+    }
+
     /// One finding for each cause.
     var troubles: [MirrorFinding] {
         // A source that is switched off after the promotion harms nothing.
@@ -36,7 +41,7 @@ struct LinkFindings {
         return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
             let names = Phrase.list(partitions.map(\.name))
             if partitions[0].report.stage == .stopped {
-                let remedy = "Copy it afresh with `martlet mirror recopy \(link)`, or keep it with `martlet mirror promote \(link) --force`"
+                let remedy = topicRemedy(partitions.map(\.name)).forStop(because: reason)
                 return MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy)
             }
             if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
@@ -56,7 +61,8 @@ struct LinkFindings {
         let places = Phrase.list(late.map { "\($0.name) from offset \($0.report.promotionOffset ?? 0)" })
         let count = Phrase.count(late.reduce(0) { $0 &+ $1.report.lateRecords }, "record")
         let text = "a producer has written \(count) to the source since the promotion, which this cluster lacks: \(places)"
-        let remedy = "Move the producer, stop further writes with `martlet mirror fence \(link)`, and copy these with scripts/copy-records"
+        let fence = topicRemedy(late.map(\.name)).command("fence")
+        let remedy = "Move the producer, stop further writes with \(fence), and copy these with scripts/copy-records"
         return late.isEmpty ? [] : [MirrorFinding(.forgottenProducer, text, remedy: remedy)]
     }
 

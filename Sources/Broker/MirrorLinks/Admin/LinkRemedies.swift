@@ -48,8 +48,6 @@ struct LinkRemedies {
     }
 
     private func obstacles(toReverting topics: [LinkedTopic], promoted: [LinkedTopic], _ progress: LinkProgress) -> [MirrorFinding] {
-        let remedy =
-            target.link.isSourceMartlet ? "Run `martlet mirror reverse \(name)` instead" : "Use scripts/copy-records, which maps offsets"
         guard !topics.isEmpty || target.topics.isEmpty else {
             return [
                 MirrorFinding(
@@ -61,6 +59,8 @@ struct LinkRemedies {
         }
         guard diverged.isEmpty else {
             let text = "the source may have other records at the same offsets in \(Phrase.list(diverged.map(\.name)))"
+            let reverse = TopicRemedy(link: name, topics: diverged.map(\.name)).command("reverse", "--address", "HOST:PORT")
+            let remedy = target.link.isSourceMartlet ? "Run \(reverse) instead" : "Use scripts/copy-records, which maps offsets"
             return [MirrorFinding(.sourceDiverged, text, remedy: remedy)]
         }
         let text = "records written since the promotion keep their offsets on the source only up to the first transaction or compaction gap"

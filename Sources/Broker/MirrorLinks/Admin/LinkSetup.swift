@@ -188,7 +188,8 @@ struct LinkSetup {
             return [.yielding, .draining].contains(state.phase)
                 || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
         }
-        add(.topicsBusy, "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
+        let force = TopicRemedy(link: name, topics: busy.map(\.name)).force
+        add(.topicsBusy, "a cut-over is in progress", busy.map(\.name), "Wait, or run \(force)")
         let returning = topics.filter { $0.state.phase == .writingBack }
         add(.writeBackEnds, "new records are no longer copied to the source", returning.map(\.name), "")
         let places = context.image.mirrors.ledger(of: name).groups.sorted { $0.key < $1.key }

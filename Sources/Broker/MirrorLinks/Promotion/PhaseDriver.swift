@@ -27,7 +27,7 @@ final class PhaseDriver {
         let stuck = source.topics.filter { $0.state.phase == .yielding && pause(of: $0) > timeLimit(of: $0) * 4 }.map(\.name)
         guard !stuck.isEmpty else { return [] }
         let text = "\(Phrase.list(stuck)) cannot accept writes until the reversal ends: \(yieldDelay)"
-        let remedy = "Restore the other cluster. If it is lost, run `martlet mirror promote \(source.name) --force`"
+        let remedy = "Restore the other cluster. If it is lost, run \(TopicRemedy(link: source.name, topics: stuck).force)"
         return [MirrorFinding(.reversalStuck, text, remedy: remedy)]
     }
 

@@ -131,7 +131,8 @@ final class TopicFollower {
         }
         for name in mirrored.subtracting(all.map(\.name)) {
             let text = "topic \(name) is deleted on the source, or hidden from the link's user"
-            let remedy = "Delete it here too, or keep it with `martlet mirror promote \(link.name) --force --topics \(name)`"
+            let commands = TopicRemedy(link: link.name, topics: [name])
+            let remedy = "Delete it here too with \(commands.delete), or keep it with \(commands.force)"
             skipped[name] = [MirrorFinding(.topicMissing, text, remedy: remedy)]
         }
         for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {

@@ -44,29 +44,30 @@ struct TopicPlan: Sendable {
         func skip(_ code: FindingCode, _ reason: String, _ remedy: String) -> Verdict {
             .skip(MirrorFinding(code, "topic \(topic.name) is not copied: \(reason)", remedy: remedy))
         }
+        var commands: TopicRemedy { TopicRemedy(link: link, topics: [topic.name]) }
         guard let local = image.topics[topic.name] else {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
-                return skip(.topicDeleted, "it was deleted here", "To mirror it again, run `martlet mirror recopy \(link)`")
+                return skip(.topicDeleted, "it was deleted here", "To mirror it again, run \(commands.command("recopy"))")
             }
             if PendingRestore(in: image) != nil {
                 return skip(.restorePending, "a restore is in progress", "Finish the restore")
             }
             guard image.mirrors.link(link)?.addsTopics == false else { return .create }
-            return skip(
-                .topicLate, "the link has been promoted", "To mirror it, name it in `martlet mirror update \(link) --topics`")
+            let topics = TopicsOption.adding(topic.name, to: image.mirrors.link(link)?.settings.topics ?? [])
+            return skip(.topicLate, "the link has been promoted", "To mirror it, run `martlet mirror update \(link) --topics \(topics)`")
         }
         guard let state = image.mirrors[local.id], state.link == link else {
             // The source mirrors this cluster's topic, or an earlier link has moved it.
             if local.id == topic.id, image.mirrors[local.id] == nil || image.mirrors[local.id]?.link == "" {
                 return skip(.topicLocal, "this cluster accepts its writes", "")
             }
-            let remedy = "Delete the local topic, or run `martlet mirror update \(link) --exclude-topics`"
+            let excluded = TopicsOption.adding(topic.name, to: image.mirrors.link(link)?.settings.excludedTopics ?? [])
+            let remedy = "Keep it with `martlet mirror update \(link) --exclude-topics \(excluded)`, or replace it with \(commands.delete)"
             return skip(.topicExists, "this cluster has another topic of that name", remedy)
         }
         guard state.phase.followsSource else { return .ignore }
         guard state.sourceID.isZero || topic.id.isZero || state.sourceID == topic.id else {
-            let remedy = "Delete the local topic to mirror the new one, or keep it with `martlet mirror promote \(link) --force`"
-            return skip(.topicRecreated, "it was deleted and created again on the source", remedy)
+            return skip(.topicRecreated, "it was deleted and created again on the source", commands.forRecreation)
         }
         return .follow
     }
@@ -145,7 +146,8 @@ struct TopicPlan: Sendable {
             if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
             {
                 let text = "topic \(topic) uses tiered storage on the source, but keeps all its records on the nodes' disks here"
-                findings.append(MirrorFinding(.topicTiered, text, remedy: "Set \(setting.name) with `martlet topics alter`"))
+                let remedy = "Run `martlet topics alter \(topic) --config \(setting.name)=true`"
+                findings.append(MirrorFinding(.topicTiered, text, remedy: remedy))
             }
             guard MirroredSettings.followsSource(setting.name) else { continue }
             do {

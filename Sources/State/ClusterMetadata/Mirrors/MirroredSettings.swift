@@ -21,8 +21,8 @@ extension MirrorTable {
     /// - Parameter subject: what would change.
     func checkChange(of subject: String, in topic: TopicRecord, as kind: OperationError.Kind) throws(OperationError) {
         guard let state = self[topic.id], !state.phase.acceptsWrites else { return }
-        throw OperationError(
-            kind, "Topic '\(topic.name)' is a mirror: change \(subject) on the source, or run `martlet mirror promote \(state.link)` first")
+        let promote = "`martlet mirror promote \(state.link) \(TopicsOption.naming([topic.name]))`"
+        throw OperationError(kind, "Topic '\(topic.name)' is a mirror: change \(subject) on the source, or run \(promote) first")
     }
 
     func checkSettings(_ changes: [ConfigUpdate], of target: ConfigTarget, among topics: TopicTable) throws(OperationError) {

@@ -1,0 +1,31 @@
+import ClusterMetadata
+import Mirror
+
+/// Words the remedies that concern only some topics of a link.
+struct TopicRemedy {
+    let link: String
+    /// Without repetitions.
+    let topics: [String]
+
+    init(link: String, topics: [String]) { (self.link, self.topics) = (link, Set(topics).sorted()) }
+
+    /// The command that acts on exactly these topics.
+    func command(_ name: String, _ options: String...) -> String {
+        "`" + (["martlet mirror", name, link, TopicsOption.naming(topics)] + options).joined(separator: " ") + "`"
+    }
+
+    var force: String { command("promote", "--force") }
+
+    /// For a single topic.
+    var delete: String { "`martlet topics delete \(topics[0])`" }
+
+    var forRecreation: String { "Mirror the new topic with \(delete), or keep the old one with \(force)" }
+
+    /// - Parameter reason: as the partitions report it. That of a recreated topic has its id, so it is about one topic.
+    func forStop(because reason: String) -> String {
+        if reason.hasPrefix(MirroredPartitionReport.recreatedTopic) { return forRecreation }
+        let isCompacted = reason.hasPrefix(MirroredPartitionReport.compactedRecords)
+        let start = isCompacted ? "Raise delete.retention.ms on the source, and copy" : "Copy"
+        return "\(start) it afresh with \(command("recopy")), or keep it with \(force)"
+    }
+}
