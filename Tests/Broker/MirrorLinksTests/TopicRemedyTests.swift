@@ -15,7 +15,8 @@ import Testing
 /// would match as a regular expression.
 @Suite struct TopicRemedyTests {
     private let pair: LinkedPair
-    private let (victim, lookalike) = ("orders.1", "orders-1")
+    private let victim = "orders.1"
+    private let lookalike = "orders-1"
 
     init() throws {
         pair = try LinkedPair {
@@ -35,11 +36,12 @@ import Testing
         try #require(pair.ask(request, version: 4, on: node).responses[0].errorCode == .none)
     }
 
-    private func remedy(of code: String) throws -> String {
+    private func remedy(of code: String, on node: NodeFixture? = nil) throws -> String {
         var remedy: String?
         try pair.run {
             try pair.run(for: .milliseconds(500))
-            remedy = try pair.status.findings.first { $0.code == code }?.remedy
+            let links = try pair.succeed(.status(link: "old", withPartitions: false), on: node).links
+            remedy = links.first?.findings.first { $0.code == code }?.remedy
             return remedy != nil
         }
         return try #require(remedy)
@@ -47,7 +49,7 @@ import Testing
 
     /// Runs the remedy's command of that name, with `--execute`.
     @discardableResult
-    private func execute(_ name: String, of remedy: String) throws -> [String] {
+    private func execute(_ name: String, of remedy: String, on node: NodeFixture? = nil) throws -> [String] {
         let lines = remedy.split(separator: "`").map { line in line.split(separator: " ").map { String($0.filter { $0 != "'" }) } }
         let words = try #require(lines.first { $0.count > 3 && $0[0] == "martlet" && $0[2] == name }, "\(remedy)")
         func list(_ option: String) -> [String]? {
@@ -57,14 +59,20 @@ import Testing
         var changes = LinkUpdate()
         (changes.topics, changes.excludedTopics) = (list("--topics"), list("--exclude-topics"))
         switch name {
-        case "promote": return try pair.succeed(.promotion(topics) { $0.isForced = words.contains("--force") }).topics
+        case "promote": return try pair.succeed(.promotion(topics) { $0.isForced = words.contains("--force") }, on: node).topics
         case "recopy": return try pair.succeed(.recopy(link: link, topics: topics, isDryRun: false)).topics
         case "fence": return try pair.succeed(.fenceSource(link: link, topics: topics, isDryRun: false)).topics
+        case "reverse": return try pair.succeed(reversal(of: topics)).topics
         case "update": return try pair.succeed(.update(link: link, changes: changes)).topics
         default:
             try delete(words[3], on: pair.mirror)
             return [words[3]]
         }
+    }
+
+    private func reversal(of topics: [String]) -> MirrorOperation {
+        let address = SourceAddress(host: "mirror", port: 9092)
+        return .reverse(link: "old", topics: topics, bootstrap: [address], security: SourceSecurity(), isDryRun: false)
     }
 
     private func expectSolved(_ code: String) throws {
@@ -133,6 +141,22 @@ import Testing
         let busy = try #require(findings.first { $0.code == "topics-busy" })
         #expect(try execute("promote", of: busy.remedy) == ["orders"])
         #expect(phase(of: victim) == .copying)
+    }
+
+    @Test func aRevertAdvisesReversingOnlyTheDivergedTopic() throws {
+        try pair.succeed(.promotion(["orders"]) { $0.isForced = true })
+        let diverged = try #require(pair.perform(.revert(link: "old", cancels: false, isDryRun: true)).findings.first)
+        try execute("reverse", of: diverged.remedy)
+        #expect(pair.source.orders?.phase == .copying && phase(of: victim) == .copying)
+    }
+
+    @Test func aStuckReversalIsEndedByItsRemedy() throws {
+        let request = DescribeClusterRequest.with { $0.mirrorRequest = reversal(of: ["orders"]).encodedValue() }
+        try pair.mirror.send(request, version: 0, on: pair.mirror.connect())
+        try pair.run { pair.source.orders?.phase == .yielding }
+        pair.unreachable = ["mirror"]
+        try execute("promote", of: remedy(of: "reversal-stuck", on: pair.source), on: pair.source)
+        try pair.run { try pair.produce(1, on: pair.source) == 0 }
     }
 
     @Test func aLostSourceAdvisesForcingAllTopics() throws {

@@ -5,6 +5,7 @@ import KafkaProtocol
 import KafkaRecords
 import Mirror
 import NIOCore
+import Node
 import NodeFixtures
 import Storage
 import Testing
@@ -102,7 +103,7 @@ import Testing
     @Test func aSlowFirstCopyOfACompactedTopicExceedsTheRateInsteadOfStopping() throws {
         let reconfigure = mirror.node.reconfigure
         mirror.node.reconfigure = {
-            reconfigure($0)
+            reconfigure(&$0)
             $0.mirrorPacing.firstCopyMin = .zero
         }
         try mirror.node.restart()
