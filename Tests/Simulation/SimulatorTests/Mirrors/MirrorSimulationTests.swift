@@ -22,8 +22,8 @@ import Testing
         #expect(missing.isEmpty)
     }
 
-    @Test(arguments: [5029, 5129] as [UInt64]) func aRecopyWaitsForAPartitionWithoutALeader(seed: UInt64) {
-        #expect(run(seed) != nil)
+    @Test(arguments: [5027, 5127] as [UInt64]) func aRecopyWaitsForAPartitionWithoutALeader(seed: UInt64) {
+        #expect(run(seed)?.coverage[.reached(.copiedAfresh)] != nil)
     }
 
     @Test func aSeedAlwaysGivesTheSameTrace() {
