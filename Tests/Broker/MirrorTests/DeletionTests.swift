@@ -88,10 +88,21 @@ import Testing
         #expect(try mirror.produce(batch()).baseOffset == 15)
     }
 
-    @Test func recordsInSlowTieredStorageAreNoGap() throws {
+    @Test func aLogThatCompactionHasEmptiedDoesNotBlockThePromotion() throws {
+        try compact()
+        source.elect(epoch: 40)
+        source.compactedEnd = 15
+        try mirror.enter(.copying)
+        try mirror.run(for: .seconds(11))
+        try mirror.promote()
+        #expect(try mirror.produce(batch()).baseOffset == 15)
+    }
+
+    @Test(arguments: [(5, 0), (10, 0), (10, 15)] as [(Int64, Int64)])
+    func recordsInSlowTieredStorageAreNoGap(localStart: Int64, compactedEnd: Int64) throws {
         try compact()
         for _ in 0..<2 { try source.append(batch(5)) }
-        source.localStart = 5
+        (source.localStart, source.compactedEnd) = (localStart, compactedEnd)
         try mirror.enter(.copying)
         try mirror.run(for: .seconds(11))
         #expect(source.fetches.contains { $0.sessionEpoch == -1 })

@@ -135,7 +135,8 @@ final class ScriptedSource {
 
     private func offsets(_ request: ListOffsetsRequest) -> ListOffsetsResponse {
         let found: [ListOffsetsResponse.ListOffsetsPartitionResponse] = request.topics[0].partitions.map { asked in
-            .with { ($0.partitionIndex, $0.offset) = (asked.partitionIndex, asked.timestamp == -2 ? start : end) }
+            let offset = asked.timestamp == -1 ? end : asked.timestamp >= 0 && log.isEmpty ? -1 : start
+            return .with { ($0.partitionIndex, $0.offset) = (asked.partitionIndex, offset) }
         }
         return .with { $0.topics = [.with { ($0.name, $0.partitions) = ("t", found) }] }
     }

@@ -6,8 +6,8 @@ import Storage
 
 /// Finds out whether compaction has removed the last batches of the source's log, as Kafka before 3.9.2 can (KAFKA-17076).
 ///
-/// Empty responses alone do not prove that, because the records may be on their way from tiered storage. So it also fetches the last
-/// offset, which is on the source's disk unless all of the log is in tiered storage. Martlet completes that fetch only after the download.
+/// An empty response alone does not prove that. The records may be on their way from tiered storage, or other partitions may have used
+/// up the response. So both ends of the gap must be empty in fetches of their own, while the same fetch returns the log's oldest batch.
 final class EndGap {
     private enum State {
         case suspected(until: Instant)
@@ -17,52 +17,82 @@ final class EndGap {
 
     let offsets: Range<Int64>
     private let partition: MirroredPartition
+    private let source: SourceLeader
     private let epochBefore: Int32
     private var state: State
 
     /// - Parameter epochBefore: that of the last batch before the gap.
-    init(_ offsets: Range<Int64>, of partition: MirroredPartition, epochBefore: Int32) {
-        (self.offsets, self.partition, self.epochBefore) = (offsets, partition, epochBefore)
+    init(_ offsets: Range<Int64>, of partition: MirroredPartition, at source: SourceLeader, epochBefore: Int32) {
+        (self.offsets, self.partition, self.source, self.epochBefore) = (offsets, partition, source, epochBefore)
         state = .suspected(until: partition.now + partition.host.pacing.holdMax)
     }
 
     /// Call it while fetches from the first offset return nothing.
     /// - Returns: the batch that closes the gap, once that is certain.
-    func advance() -> RecordBatch? {
+    func advance(sourceStart: Int64) -> RecordBatch? {
         switch state {
         case .confirmed(let epoch): return PartitionMirror.placeholder(endingAt: offsets.upperBound, epoch: epoch)
-        case .suspected(let until): if partition.now >= until { fetchLastOffset() }
+        case .suspected(let until): if partition.now >= until { checkStart(sourceStart) }
         case .checking: break
         }
         return nil
     }
 
-    private func fetchLastOffset() {
-        guard let source = partition.source, let client = partition.link?.client else { return }
+    private func checkStart(_ start: Int64) {
         state = .checking
-        var wanted = FetchRequest.FetchPartition()
-        (wanted.partition, wanted.currentLeaderEpoch) = (partition.key.index, source.epoch)
-        (wanted.fetchOffset, wanted.partitionMaxBytes) = (offsets.upperBound - 1, 1)
-        var request = FetchRequest()
-        (request.sessionEpoch, request.maxWaitMs, request.minBytes, request.maxBytes) = (-1, 0, 1, 1)
-        request.topics = [.with { ($0.topic, $0.partitions) = (partition.key.topic, [wanted]) }]
-        let timeout = partition.host.pacing.transferTimeout * 3
-        client.send(request, to: source.broker, for: .backlog, versions: 11...12, timeout: timeout) { [weak self] result in
-            guard let self else { return }
-            if case .success(let response) = result, showsGap(response) {
-                findEpoch(atMost: source.epoch)
-            } else {
-                state = .suspected(until: partition.now + partition.host.pacing.holdMax)
-            }
-            partition.wake()
+        fetch(start) { gap, hasRecords in if hasRecords { gap.checkEnds() } else { gap.checkEmptyLog() } }
+    }
+
+    /// Compaction may have removed every batch. Unlike a fetch, a lookup by timestamp waits for tiered storage, or fails.
+    private func checkEmptyLog() {
+        var wanted = ListOffsetsRequest.ListOffsetsPartition()
+        (wanted.partitionIndex, wanted.currentLeaderEpoch, wanted.timestamp) = (partition.key.index, source.epoch, 0)
+        var request = ListOffsetsRequest()
+        request.replicaId = -1
+        request.topics = [.with { ($0.name, $0.partitions) = (partition.key.topic, [wanted]) }]
+        send(request, versions: 4...7) { gap, response in
+            guard let found = response.topics.first?.partitions.first, found.errorCode.isNone, found.offset < 0 else { return gap.doubt() }
+            gap.checkEnds()
         }
     }
 
-    private func showsGap(_ response: FetchResponse) -> Bool {
-        guard response.errorCode.isNone, response.throttleTimeMs == 0, let data = response.responses.first?.partitions.first else {
-            return false
+    private func checkEnds() {
+        fetch(offsets.lowerBound) { gap, hasRecords in
+            guard !hasRecords else { return gap.doubt() }
+            gap.fetch(gap.offsets.upperBound - 1) { gap, hasRecords in
+                if hasRecords { gap.doubt() } else { gap.findEpoch(atMost: gap.source.epoch) }
+            }
         }
-        return data.errorCode.isNone && data.highWatermark == offsets.upperBound && (data.records?.count ?? 0) == 0
+    }
+
+    private func doubt() { state = .suspected(until: partition.now + partition.host.pacing.holdMax) }
+
+    /// Martlet completes such a fetch only after a download. Kafka does not tier compacted topics.
+    private func fetch(_ offset: Int64, done: @escaping (EndGap, _ hasRecords: Bool) -> Void) {
+        var wanted = FetchRequest.FetchPartition()
+        (wanted.partition, wanted.currentLeaderEpoch) = (partition.key.index, source.epoch)
+        (wanted.fetchOffset, wanted.partitionMaxBytes) = (offset, 1)
+        var request = FetchRequest()
+        (request.sessionEpoch, request.maxWaitMs, request.minBytes, request.maxBytes) = (-1, 0, 1, 1)
+        request.topics = [.with { ($0.topic, $0.partitions) = (partition.key.topic, [wanted]) }]
+        send(request, versions: 11...12) { gap, response in
+            guard response.errorCode.isNone, response.throttleTimeMs == 0, let data = response.responses.first?.partitions.first,
+                data.errorCode.isNone, data.highWatermark == gap.offsets.upperBound
+            else { return gap.doubt() }
+            done(gap, (data.records?.count ?? 0) > 0)
+        }
+    }
+
+    private func send<Request: RequestMessage>(
+        _ request: Request, versions: ClosedRange<Int16>, done: @escaping (EndGap, Request.Response) -> Void
+    ) {
+        guard let client = partition.link?.client else { return doubt() }
+        let timeout = partition.host.pacing.transferTimeout * 3
+        client.send(request, to: source.broker, for: .backlog, versions: versions, timeout: timeout) { [weak self] result in
+            guard let self else { return }
+            if case .success(let response) = result { done(self, response) } else { doubt() }
+            partition.wake()
+        }
     }
 
     /// The batch needs the epoch that the last offset has on the source. Otherwise the next comparison of the histories would fail.

@@ -99,7 +99,7 @@ final class PartitionCopier {
                 let broker = partition.link?.broker(source.broker)
                 join(isOverdue ? broker?.overdue : broker?.backlog)
             } else {
-                closeEndGap()
+                closeEndGap(at: source)
             }
         case .unchecked, .waiting, .stopped: break
         }
@@ -252,15 +252,16 @@ final class PartitionCopier {
         return true
     }
 
-    private func closeEndGap() {
-        guard log.tombstoneMilliseconds != nil, isConfirmedByFetcher, let fetcher, let end = sourceEnds?.end, end > cursor.offset,
+    private func closeEndGap(at source: SourceLeader) {
+        guard log.tombstoneMilliseconds != nil, isConfirmedByFetcher, let fetcher, let (start, end) = sourceOffsets, end > cursor.offset,
             end < MirroredBatches.offsetMax
         else { return endGap = nil }
         // Other partitions may keep the live fetcher from ever getting an empty response.
         if fetcher.isLive { return chooseFetcher(hasCaughtUp: false) }
         guard fetcher.emptyResponses >= 2 else { return }
-        if endGap?.offsets != cursor.offset..<end { endGap = EndGap(cursor.offset..<end, of: partition, epochBefore: cursor.epoch) }
-        guard let batch = endGap?.advance(), enqueue(batch) else { return }
+        let gap = cursor.offset..<end
+        if endGap?.offsets != gap { endGap = EndGap(gap, of: partition, at: source, epochBefore: cursor.epoch) }
+        guard let batch = endGap?.advance(sourceStart: start), enqueue(batch) else { return }
         join(nil)
         partition.wake()
     }

@@ -19,7 +19,11 @@ struct TopicRemedy {
     /// For a single topic.
     var delete: String { "`martlet topics delete \(topics[0])`" }
 
-    var forRecreation: String { "Mirror the new topic with \(delete), or keep the old one with \(force)" }
+    /// A running consumer would keep its position if the new topic has passed it. Nothing tells it from one that comes from the source.
+    var forRecreation: String {
+        "Stop the topic's consumers here, so that they skip no records, and mirror the new topic with \(delete). "
+            + "Or keep the old one with \(force)"
+    }
 
     /// - Parameter reason: as the partitions report it. That of a recreated topic has its id, so it is about one topic.
     func forStop(because reason: String) -> String {
