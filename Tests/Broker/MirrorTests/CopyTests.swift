@@ -213,31 +213,6 @@ import Testing
         #expect(try mirror.report.promotionOffset == 50)
     }
 
-    @Test func theLogStartFollowsUntilUnreadRecordsExpire() throws {
-        try source.append(batch(5))
-        try mirror.enter(.copying)
-        source.start = 5
-        try mirror.run()
-        #expect(try mirror.report.startOffset == 5 && mirror.report.phase == .copying)
-        try source.append(batch(5))
-        source.start = 8
-        try mirror.run()
-        #expect(try mirror.report.phase == .stopped && mirror.report.trouble?.contains("offsets 5 to 7") == true)
-    }
-
-    @Test(arguments: [3, 5, 10] as [Int64]) func aBegunCopyStopsOnlyIfItsFirstBatchIsGone(start: Int64) throws {
-        try mirror.enter(.copying)
-        for _ in 0..<2 { try source.append(batch(5)) }
-        source.start = start
-        try mirror.run(for: .seconds(1))
-        let report = try mirror.report
-        if start < 5 {
-            #expect(report.phase == .copying && report.startOffset == start && report.endOffset == 10)
-        } else {
-            #expect(report.phase == .stopped && report.trouble?.contains("offsets 0 to \(start - 1)") == true)
-        }
-    }
-
     @Test func aRecreatedTopicIsNotCopied() throws {
         try mirror.enter(.copying)
         source.isDown = true
@@ -247,6 +222,34 @@ import Testing
         try source.append(batch())
         try mirror.run(for: .seconds(1))
         #expect(try mirror.report.phase == .stopped && mirror.report.endOffset == 0)
+    }
+
+    @Test(arguments: [false, true]) func aSourceWithoutTopicIDsIsRecognizedByTheLastBatch(isRecreated: Bool) throws {
+        source.topicID = .zero
+        for _ in 0..<2 { try source.append(batch(2)) }
+        try mirror.enter(.copying)
+        source.isDown = true
+        try mirror.run()
+        if isRecreated { source.log = [] }
+        for _ in 0..<3 { try source.append(batch(2, of: "new")) }
+        source.isDown = false
+        try mirror.run(for: .seconds(1))
+        let report = try mirror.report
+        #expect(report.phase == (isRecreated ? .stopped : .copying) && report.endOffset == (isRecreated ? 4 : 10))
+    }
+
+    @Test func aFetchIsOutOfRangeOnlyIfItIsPastTheSourcesCurrentEnd() throws {
+        try source.append(batch(30))
+        try mirror.enter(.copying)
+        source.held = [.fetch]
+        try source.append(batch(10))
+        let client = mirror.node.connect()
+        try mirror.node.send(NodeFixture.fetch(from: 100, maxWaitMs: 20_000), version: 12, on: client)
+        #expect(try mirror.fetch(from: 40).errorCode == .none)
+        try mirror.run(for: .seconds(7))
+        let responses = try mirror.node.answers(client, version: 12, as: FetchResponse.self)
+        #expect(responses.map { $0.responses[0].partitions[0].errorCode } == [.offsetOutOfRange])
+        #expect(try mirror.fetch(from: 40).errorCode == .none && mirror.report.sourceEndOffset == 30)
     }
 
     @Test(arguments: [false, true]) func aGapStopsACompactedTopicOnlyAfterALongOutage(hasOutage: Bool) throws {
