@@ -60,6 +60,10 @@ struct FindingCode {
     /// This cluster has another topic with the name of one on the source. Remedy: Delete the local topic, or run `martlet mirror update
     /// --exclude-topics`.
     static let topicExists = Self("topic-exists", .blocker)
+    /// A client has created a topic here that the source also has, so its records are split between the clusters. It is a warning after
+    /// the link's promotion. Remedy: Delete the local topic, and add the source's with `martlet mirror update --topics`. If the two are
+    /// unrelated, name it in `--exclude-topics`.
+    static let topicOnBothSides = Self("topic-on-both-sides", .blocker)
     /// A topic was deleted and created again on the source. Remedy: Delete the local topic to mirror the new one, or keep it with `martlet
     /// mirror promote --force`.
     static let topicRecreated = Self("topic-recreated", .blocker)
@@ -116,7 +120,9 @@ struct FindingCode {
     /// A group has not gone back to the source yet. Remedy: Stop its consumers here, and start them on the source once the status shows the
     /// group as idle.
     static let groupReturning = Self("group-returning", .warning)
-    /// A group also reads topics that are not mirrored. Remedy: If it still needs them, add them with `martlet mirror update --topics`.
+    /// A group cannot move, because it also reads topics that are not mirrored, or keeps Kafka Streams' state in them. It blocks a planned
+    /// promotion, unless the group has moved. Remedy: Add them with `martlet mirror update --topics`. If the group no longer reads one,
+    /// name that in `--exclude-topics`.
     static let groupPartlyMirrored = Self("group-partly-mirrored", .warning)
     /// The link has not seen a group that you move. Remedy: Check its name in `martlet mirror status`.
     static let groupUnknown = Self("group-unknown", .warning)

@@ -39,6 +39,7 @@ package final class LinkHost {
         guard let session = session(call.link) else { return respond(LinkGroups()) }
         guard call.refreshes else { return respond(session.groups.report) }
         session.groups.examinesAll = true
+        session.source.catalog.discard()
         session.groupJob.runSoon { respond(session.groups.report) }
     }
 
@@ -62,10 +63,14 @@ final class LinkSource {
     let name: String
     let context: LinkContext
     let client: SourceClient
+    let catalog: SourceCatalogCache
     /// Sorting thousands of topics in every round of every job would keep an idle node busy.
     private var cached: (version: UInt64?, topics: [LinkedTopic]) = (nil, [])
 
-    init(name: String, context: LinkContext, client: SourceClient) { (self.name, self.context, self.client) = (name, context, client) }
+    init(name: String, context: LinkContext, client: SourceClient) {
+        (self.name, self.context, self.client) = (name, context, client)
+        catalog = SourceCatalogCache(client: client, context: context)
+    }
 
     /// Nil once the link is deleted.
     var link: MirrorLink? { context.image.mirrors.link(name) }

@@ -212,7 +212,7 @@ package struct LinkGroupStatus: Codable, Equatable, Sendable {
     package var sourceMembers: [String] = []
     /// The link's topics that it reads.
     package var topics: [String] = []
-    /// Up to 20 topics that it reads on the source, and that are not mirrored.
+    /// Up to 20 topics that it uses on the source, and that are not mirrored.
     package var unmirroredTopics: [String] = []
 
     package init() {}

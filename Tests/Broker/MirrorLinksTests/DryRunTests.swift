@@ -55,7 +55,7 @@ import Testing
         try pair.commit(0, on: pair.source, topic: "t")
         #expect(try warnings().isEmpty)
         try pair.commit(1, on: pair.source)
-        #expect(try warnings() == ["group g also reads topics that are not mirrored: t"])
+        #expect(try warnings() == ["group g also uses topics that are not mirrored: t"])
         let codes: [String] = try pair.status.findings.map(\.code)
         #expect(codes.contains("group-partly-mirrored"))
     }

@@ -119,13 +119,15 @@ struct LinkFindings {
         }
     }
 
-    /// A consumer uses one cluster, so these groups lose some of their topics when they move.
-    func partlyMirrored(_ groups: [LinkGroupStatus]) -> [MirrorFinding] {
+    /// An application uses one cluster, so these groups would lose input or state if they moved.
+    /// - Parameter severity: for the groups that have not moved.
+    func partlyMirrored(_ groups: [LinkGroupStatus], _ severity: MirrorFinding.Severity) -> [MirrorFinding] {
         let names = Set(following.map(\.name))
-        let remedy = "If it still needs them, add them with `martlet mirror update \(link) --topics`"
+        let remedy =
+            "Add them to the expressions of `martlet mirror update \(link) --topics`. If it no longer reads one, use --exclude-topics"
         return groups.filter { !$0.unmirroredTopics.isEmpty && !names.isDisjoint(with: $0.topics) }.map { group -> MirrorFinding in
-            let text = "group \(group.name) also reads topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
-            return MirrorFinding(.groupPartlyMirrored, text, remedy: remedy)
+            let text = "group \(group.name) also uses topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
+            return MirrorFinding(.groupPartlyMirrored, text, remedy: remedy, as: group.state == .moved ? .warning : severity)
         }
     }
 

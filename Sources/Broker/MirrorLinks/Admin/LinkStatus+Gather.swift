@@ -23,7 +23,7 @@ extension LinkStatus {
                     words.leaderless, words.troubles, session.phases.findings, words.lateWrites, forced.losses, words.history,
                     groups.groups.compactMap(words.finding(about:)), session.topics.findings, session.access.findings,
                 ].joined()
-                status.findings += words.partlyMirrored(groups.groups)
+                status.findings += words.partlyMirrored(groups.groups, .warning)
                 status.findings += words.missingSchemas(in: source.context.image, .warning)
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))

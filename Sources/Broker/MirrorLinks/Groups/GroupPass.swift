@@ -39,6 +39,16 @@ struct GroupPass {
 
     /// - Parameter done: gets an outcome for each group, in order.
     func run(_ groups: [(name: String, kind: SourceGroup.Kind?)], done: @escaping ([Outcome]) -> Void) {
+        source.catalog.read { result in
+            switch result {
+            case .failure(let failure): done(groups.map { Outcome($0.name, failure: "\(failure)") })
+            case .success(let catalog): compare(groups, catalog, done: done)
+            }
+        }
+    }
+
+    private func compare(_ groups: [(name: String, kind: SourceGroup.Kind?)], _ catalog: SourceCatalog, done: @escaping ([Outcome]) -> Void)
+    {
         let found = Collector<Result<GroupFacts, SourceFailure>>(count: groups.count) { results in
             var partitions: Set<RaftGroupID> = []
             for case .success(let facts) in results { partitions.formUnion(facts.partitionsToCheck(isArrival: isArrival)) }
@@ -60,7 +70,8 @@ struct GroupPass {
                 case .success(let remote):
                     let watch = observe(group.name, remote) ?? CommitWatch(remote, at: context.now)
                     let facts = GroupFacts(
-                        name: group.name, link: link, image: image, watch: watch, now: start, quiet: context.limits.groupQuiet)
+                        name: group.name, link: link, image: image, catalog: catalog, watch: watch, now: start,
+                        quiet: context.limits.groupQuiet)
                     addLocalState(to: facts) { found.set(position, $0) }
                 }
             }

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import GroupCoordinator
 import HashTreeCollections
 import KafkaProtocol
@@ -13,8 +14,10 @@ struct CommitWatch {
     private(set) var since: Instant
     /// Whether the last change was made without members.
     private(set) var hasSeenCommit = false
+    /// The topics of its latest members. A group without members has no subscription.
+    private(set) var subscription: [String]
 
-    init(_ group: SourceGroup, at now: Instant) { (last, since) = (group, now) }
+    init(_ group: SourceGroup, at now: Instant) { (last, since, subscription) = (group, now, group.subscription) }
 
     mutating func observe(_ group: SourceGroup, at now: Instant) {
         // Offsets that only disappear have expired.
@@ -22,6 +25,7 @@ struct CommitWatch {
             let hadMembers = last.isRunning || group.isRunning || last.hasProtocol != group.hasProtocol
             (since, hasSeenCommit) = (now, !hadMembers)
         }
+        if !group.subscription.isEmpty || group.kind == nil { subscription = group.subscription }
         last = group
     }
 }
@@ -31,6 +35,7 @@ struct GroupFacts {
     var name: String
     var link: MirrorLink
     var image: MetadataImage
+    var catalog: SourceCatalog
     var watch: CommitWatch
     /// When the source was asked.
     var now: Instant
@@ -49,13 +54,13 @@ struct GroupFacts {
         return LinkedTopic(record.id, in: image)
     }
 
-    /// Offsets outlast a subscription, so they count only if that is unknown. A topic that an earlier link has promoted is not missing.
+    /// The topics that the group would lack here. Offsets outlast a subscription, so they count only if that is unknown. The operator
+    /// can exclude a topic that the group reads, but not one that holds its state.
     var unmirroredTopics: [String] {
-        let names: [String] = source.subscription.isEmpty ? source.offsets.keys.map(\.topic) : source.subscription
-        return Set(names).sorted().filter { name in
-            guard let record = image.topics[name] else { return true }
-            return image.mirrors[record.id] == nil
-        }
+        let read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
+        var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
+        if !missing.isEmpty { missing = LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(missing) }
+        return Set(missing + catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }).sorted()
     }
 
     /// Whether the source's offsets count for this topic.
@@ -98,10 +103,14 @@ struct GroupPlan {
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }
+        let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
+        let hasMoved = place != nil && place != .remaining
+        if !hasMoved, !status.unmirroredTopics.isEmpty {
+            obstacle = "it also uses topics that are not mirrored: \(Phrase.list(status.unmirroredTopics))"
+        }
         obstacle = activity ?? obstacle
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
-        let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
-        if place != nil && place != .remaining {
+        if hasMoved {
             judgeMoved()
         } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
             (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")

@@ -164,7 +164,9 @@ struct SourceGroups {
         case .streams:
             send(StreamsGroupDescribeRequest.with { $0.groups = [name] }) { response in
                 guard let group = response.groups.first else { return nil }
-                return Description(code: group.errorCode, state: group.state, members: group.members.map { ($0.clientId, $0.clientHost) })
+                return Description(
+                    code: group.errorCode, state: group.state, members: group.members.map { ($0.clientId, $0.clientHost) },
+                    topics: (group.topology?.subtopologies ?? []).flatMap(\.sourceTopics))
             }
         }
     }

@@ -134,6 +134,13 @@ final class TopicFollower {
             let remedy = "Delete it here too, or keep it with `martlet mirror promote \(link.name) --force --topics \(name)`"
             skipped[name] = [MirrorFinding(.topicMissing, text, remedy: remedy)]
         }
+        for name in SourceCatalog(all).shadowedTopics(of: link, mirrors: source.topics, in: image) where skipped[name] == nil {
+            let text = "topic \(name) was created here, and lacks the records of the source's topic of that name"
+            let remedy =
+                "Stop its clients here, delete it here, and add it to the expressions of `martlet mirror update \(link.name) --topics`. "
+                + "If the two are unrelated, use --exclude-topics"
+            skipped[name] = [MirrorFinding(.topicOnBothSides, text, remedy: remedy, as: link.addsTopics ? .blocker : .warning)]
+        }
         for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
             let remedy = "To use this cluster's registry, run `martlet schemas import` before consumers move"
             skipped[topic.name, default: []].append(
