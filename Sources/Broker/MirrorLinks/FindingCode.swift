@@ -107,12 +107,15 @@ struct FindingCode {
     /// `--ignore-clients`. Remedy: Check both clusters. If the source is lost, run `martlet mirror promote --force`.
     static let groupsUnknown = Self("groups-unknown", .blocker)
     /// A group still runs on the source. It is a warning with `--ignore-clients` and when the link is deleted, and a note in a reversal.
-    /// Remedy: Point its consumers at this cluster.
+    /// A group that commits without members counts until it has moved, or has committed nothing for ten times
+    /// `limits.links.group-quiet-ms` and for three times its longest pause. Kafka Connect and other groups that name no topics always
+    /// count. Remedy: Point its consumers at this cluster. Run `martlet mirror move-group` if it has stopped, or `martlet mirror update
+    /// --exclude-groups` if it uses no mirrored topic.
     static let groupOnSource = Self("group-on-source", .blocker)
     /// A group runs in both clusters, so it processes records twice. Remedy: Stop its consumers in one cluster.
     static let groupOnBothSides = Self("group-on-both-sides", .warning)
-    /// A group cannot start here yet. Remedy: Stop its members on the source. `martlet mirror move-group` starts it at once, with the
-    /// offsets copied so far.
+    /// A group cannot start here yet. It blocks a planned promotion. Remedy: Stop its members on the source. `martlet mirror move-group`
+    /// starts it at once, with the offsets copied so far.
     static let groupWaiting = Self("group-waiting", .warning)
     /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
     /// run `martlet mirror update --exclude-groups`.

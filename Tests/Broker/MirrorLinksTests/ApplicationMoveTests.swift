@@ -1,11 +1,14 @@
 import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import NodeFixtures
 import PeerCalls
 import Testing
+
+@testable import MirrorLinks
 
 extension LinkedPair {
     /// The codes of the findings that block a promotion.
@@ -59,6 +62,56 @@ extension LinkedPair {
         #expect(try pair.status.groups.first?.detail == "it also uses topics that are not mirrored: t")
         try update(excluding: ["t"])
         try pair.run { try pair.join(on: mirror).errorCode == .none }
+    }
+
+    private func joinWorker(on node: NodeFixture) throws -> JoinGroupResponse {
+        var join = JoinGroupRequest.with {
+            ($0.groupId, $0.sessionTimeoutMs, $0.rebalanceTimeoutMs, $0.protocolType) = ("workers", 60_000, 60_000, "connect")
+        }
+        join.protocols = [.with { ($0.name, $0.metadata) = ("sessioned", ByteBuffer(string: "worker")) }]
+        return try pair.ask(join, version: 3, on: node)
+    }
+
+    @Test func aConnectWorkerWaitsForThoseOnTheSourceAndForItsTopics() throws {
+        try pair.create("connect-offsets", on: source)
+        let member = try joinWorker(on: source).memberId
+        #expect(try pair.blockers() == ["group-on-source"])
+        #expect(try joinWorker(on: mirror).errorCode == .coordinatorLoadInProgress)
+        try pair.create("connect-offsets", on: mirror)
+        _ = try pair.ask(LeaveGroupRequest.with { ($0.groupId, $0.memberId) = ("workers", member) }, version: 1, on: source)
+        #expect(try joinWorker(on: mirror).errorCode == .coordinatorLoadInProgress)
+        try update(excluding: ["connect-offsets"])
+        #expect(try joinWorker(on: mirror).errorCode == .none)
+    }
+
+    @Test func anExcludedGroupOfWorkersNeitherWaitsNorBlocks() throws {
+        _ = try joinWorker(on: source)
+        var changes = LinkUpdate()
+        changes.excludedGroups = ["workers"]
+        try pair.succeed(.update(link: "old", changes: changes))
+        #expect(try pair.blockers().isEmpty)
+        #expect(try joinWorker(on: mirror).errorCode == .none)
+    }
+
+    @Test func aConsumerThatCommitsRarelyBlocksThePromotionUntilItsGroupMoves() throws {
+        try pair.commit(1, on: source)
+        try pair.run(for: .seconds(8))
+        #expect(try pair.blockers() == ["group-on-source"])
+        try pair.succeed(.moveGroups(link: "old", groups: ["g"]))
+        #expect(try pair.blockers().isEmpty)
+    }
+
+    @Test func aPromotionWaitsLongerForAConsumerWithLongPauses() {
+        var group = SourceGroup(kind: .classic)
+        var (watch, now) = (CommitWatch(group, at: .origin), Instant.origin)
+        var patience: [Duration] = []
+        for pause: Int64 in [30, 100, 5, 86_400] {
+            now = now + Duration.seconds(pause)
+            group.offsets[GroupPartition(topic: "orders", partition: 0)] = CopiedOffset(pause)
+            watch.observe(group, at: now)
+            patience.append(watch.patience(quiet: .seconds(12)))
+        }
+        #expect(patience == [.seconds(120), .seconds(300), .seconds(300), .seconds(3600)])
     }
 
     @Test(arguments: [false, true]) func aTopicOfTheSourceDoesNotAppearHereUnnoticed(isUnrelated: Bool) throws {

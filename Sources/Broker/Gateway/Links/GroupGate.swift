@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import HashTreeCollections
 import KafkaProtocol
 import PeerCalls
 import Replication
@@ -45,6 +46,15 @@ final class GroupGate {
         // A commit must not overtake one that still waits.
         guard !links.isEmpty || (held[group] != nil && !mirrored.isEmpty) else { return resume(true) }
         hold(Held(links: links, moves: moves) { resume($0 && request.connection.isAwaited) }, of: group)
+    }
+
+    /// The same for a group whose protocol names no topics, such as Kafka Connect's. It may use those of any link.
+    func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
+        let image = cluster.metadata
+        let unsettled = image.mirrors.links.filter { link in
+            if case .moved = image.mirrors.ledger(of: link.name).groups[Name(group)] { false } else { true }
+        }
+        pass(request, of: group, reading: unsettled.flatMap { LinkedTopic.all(of: $0.name, in: image).map(\.record.name) }, resume: resume)
     }
 
     /// Whether a share group must not get records of the topic yet. If so, this begins the group's move.

@@ -163,19 +163,28 @@ struct LinkFindings {
         for group in groups.groups where group.topics.isEmpty || !names.isDisjoint(with: group.topics) {
             guard group.state == .onSource || !group.sourceMembers.isEmpty else {
                 guard var found = finding(about: group) else { continue }
-                // A group that cannot be read may still run on the source.
-                if group.hasFailed, group.state != .moved, clients == .blocker { found.severity = .blocker }
+                // A group that cannot be read may still run on the source, and so may one that waits here.
+                let isInDoubt = group.state == .waiting || (group.hasFailed && group.state != .moved)
+                if isInDoubt, clients == .blocker { found.severity = .blocker }
                 findings.append(found)
                 continue
             }
-            let members = group.sourceMembers.isEmpty ? "" : " (\(Phrase.list(group.sourceMembers)))"
-            let effect = clients == .note ? "it keeps working there" : "it would get no new records"
-            let text = "group \(group.name) still runs on the source\(members), and \(effect)"
-            let remedy =
-                clients == .note ? "" : "Point its consumers at this cluster\(clients == .blocker ? ", or add --ignore-clients" : "")"
-            findings.append(MirrorFinding(.groupOnSource, text, remedy: remedy, as: clients))
+            findings.append(remaining(group, clients))
         }
         return findings
+    }
+
+    private func remaining(_ group: LinkGroupStatus, _ severity: MirrorFinding.Severity) -> MirrorFinding {
+        let evidence = group.sourceMembers.isEmpty ? group.detail : Phrase.list(group.sourceMembers)
+        let effect = severity == .note ? "it keeps working there" : "it would get no new records"
+        let text = "group \(group.name) still runs on the source\(evidence.isEmpty ? "" : " (\(evidence))"), and \(effect)"
+        var remedy = "Point its consumers at this cluster\(severity == .blocker ? ", or add --ignore-clients" : "")"
+        if group.topics.isEmpty {
+            remedy += ". If it uses no mirrored topic, name it in `martlet mirror update \(link) --exclude-groups`"
+        } else if group.sourceMembers.isEmpty {
+            remedy += ". If it has stopped, run `martlet mirror move-group \(link) \(group.name)`"
+        }
+        return MirrorFinding(.groupOnSource, text, remedy: severity == .note ? "" : remedy, as: severity)
     }
 
     /// The producers whose records would stay on the source after a promotion.

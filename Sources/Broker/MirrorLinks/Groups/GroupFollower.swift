@@ -79,6 +79,7 @@ final class GroupFollower {
     private func status(_ entry: Known) -> LinkGroupStatus? {
         guard var status = entry.outcome?.status else { return nil }
         if isHeld(entry), let obstacle = entry.outcome?.obstacle { (status.state, status.detail) = (.waiting, obstacle) }
+        if entry.watch?.last.hidesTopics == true, status.state == .onSource { return status }
         return status.topics.isEmpty && !status.hasFailed && (status.state == .idle || status.state == .onSource) ? nil : status
     }
 

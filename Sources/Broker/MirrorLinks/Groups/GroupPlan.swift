@@ -16,6 +16,8 @@ struct CommitWatch {
     private(set) var hasSeenCommit = false
     /// The topics of its latest members. A group without members has no subscription.
     private(set) var subscription: [String]
+    /// The longest time that it has waited before a commit without members.
+    private var longestPause = Duration.zero
 
     init(_ group: SourceGroup, at now: Instant) { (last, since, subscription) = (group, now, group.subscription) }
 
@@ -23,11 +25,16 @@ struct CommitWatch {
         // Offsets that only disappear have expired.
         if group.offsets.contains(where: { last.offsets[$0.key] != $0.value }) {
             let hadMembers = last.isRunning || group.isRunning || last.hasProtocol != group.hasProtocol
+            longestPause = hadMembers ? .zero : max(longestPause, now - since)
             (since, hasSeenCommit) = (now, !hadMembers)
         }
         if !group.subscription.isEmpty || group.kind == nil { subscription = group.subscription }
         last = group
     }
+
+    /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
+    /// one reset of an idle group's offsets from counting for days.
+    func patience(quiet: Duration) -> Duration { min(max(quiet * 10, longestPause * 3), quiet * 300) }
 }
 
 /// What is known of one group on both sides of a link.
@@ -61,6 +68,11 @@ struct GroupFacts {
         var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
         if !missing.isEmpty { missing = LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(missing) }
         return Set(missing + catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }).sorted()
+    }
+
+    /// A worker of Kafka Connect creates the topics that it lacks before it joins, and would run its connectors without their offsets.
+    var shadowedTopics: [String] {
+        catalog.shadowedTopics(of: link, mirrors: LinkedTopic.all(of: link.name, in: image), in: image)
     }
 
     /// Whether the source's offsets count for this topic.
@@ -100,6 +112,7 @@ struct GroupPlan {
         (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
         if !status.topics.isEmpty { status.unmirroredTopics = Array(facts.unmirroredTopics.prefix(20)) }
+        if source.hidesTopics { status.unmirroredTopics = Array(facts.shadowedTopics.prefix(20)) }
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }
@@ -114,6 +127,10 @@ struct GroupPlan {
             judgeMoved()
         } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
             (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")
+        } else if mayCommitAgain {
+            let patience = facts.watch.patience(quiet: facts.quiet).milliseconds / 1000
+            status.state = .onSource
+            status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
         if facts.link.isReverting { planReturn(progress) }
     }
@@ -124,6 +141,14 @@ struct GroupPlan {
 
     private var isQuiet: Bool { facts.now - facts.watch.since >= facts.quiet }
     private var isCommitting: Bool { facts.watch.hasSeenCommit && !isQuiet }
+
+    /// Whether a consumer that commits rarely may still run on the source. It does not keep the group from moving, which ends the doubt.
+    private var mayCommitAgain: Bool {
+        let (source, watch) = (facts.source, facts.watch)
+        guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
+        return facts.now - watch.since < watch.patience(quiet: facts.quiet)
+            && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
+    }
 
     /// Why the source's offsets may still change.
     private var activity: String? {
@@ -183,7 +208,8 @@ struct GroupPlan {
         let runsHere = facts.hasLocalMembers || facts.commitsLocally
         status.state = runsHere ? .onBothSides : .onSource
         // After a promotion, a consumer on the source is a forgotten one, and must not take the group back.
-        returns = !runsHere && !topics.isEmpty && topics.allSatisfy { $0.state.phase.followsSource }
+        let followsSource = !topics.isEmpty && topics.allSatisfy { $0.state.phase.followsSource }
+        returns = !runsHere && (facts.source.hidesTopics ? facts.link.addsTopics : followsSource)
     }
 
     private mutating func planReturn(_ progress: LinkProgress) {

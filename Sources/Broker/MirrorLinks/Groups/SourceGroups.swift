@@ -20,6 +20,8 @@ struct SourceGroup: Equatable {
     var isRunning = false
     /// Whether members have ever joined it. Consumers that assign their partitions themselves only commit.
     var hasProtocol = false
+    /// Whether its members are not consumers, but for example the workers of Kafka Connect.
+    var hidesTopics = false
     var members: [String] = []
     var subscription: [String] = []
     /// They were read after the members, so they are final if the group does not run.
@@ -117,6 +119,7 @@ struct SourceGroups {
                 guard found.state.lowercased() != "dead" else { return next() }
                 let group = SourceGroup(
                     kind: kind, isRunning: !found.members.isEmpty || found.state.lowercased() != "empty", hasProtocol: found.hasProtocol,
+                    hidesTopics: found.hidesTopics,
                     members: found.members.map { "\($0.0) at \($0.1.drop { $0 == "/" })" }, subscription: Set(found.topics).sorted())
                 addOffsets(to: group, name, done: done)
             }
@@ -130,6 +133,7 @@ struct SourceGroups {
         var members: [(String, String)]
         var topics: [String] = []
         var hasProtocol = true
+        var hidesTopics = false
     }
 
     private func describe(_ name: String, as kind: SourceGroup.Kind, done: @escaping Done<Description?>) {
@@ -145,7 +149,7 @@ struct SourceGroups {
                     topics: group.members.flatMap {
                         MirroredOffsets.subscribedTopics(in: $0.memberMetadata, protocolType: group.protocolType)
                     },
-                    hasProtocol: !group.protocolType.isEmpty)
+                    hasProtocol: !group.protocolType.isEmpty, hidesTopics: MirroredOffsets.hidesTopics(protocolType: group.protocolType))
             }
         case .consumer:
             send(ConsumerGroupDescribeRequest.with { $0.groupIds = [name] }) { response in

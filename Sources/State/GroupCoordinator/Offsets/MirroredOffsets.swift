@@ -32,6 +32,11 @@ package struct MirroredOffsets {
 
     package init(_ groups: ConsumerGroups) { self.groups = groups }
 
+    /// Whether a classic group of this type has members that are not consumers, and whose topics are therefore unknown.
+    package static func hidesTopics(protocolType: String) -> Bool {
+        !protocolType.isEmpty && protocolType != ConsumerProtocolBytes.protocolType
+    }
+
     /// The topics in a classic consumer's subscription; none if the bytes are something else.
     package static func subscribedTopics(in metadata: ByteBuffer, protocolType: String) -> [String] {
         guard protocolType == ConsumerProtocolBytes.protocolType else { return [] }

@@ -25,16 +25,21 @@ struct JoinGroupHandler: RequestHandler {
 
     func handle(_ message: JoinGroupRequest, _ request: Request) {
         guard gate.isActive else { return perform(message, request) }
-        let topics = message.protocols.prefix(1).flatMap {
-            MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType)
-        }
-        gate.pass(request, of: message.groupId, reading: topics) { passes in
+        let resume = { (passes: Bool) in
             if passes {
                 perform(message, request)
             } else {
                 request.respond(Self.failure(message, .coordinatorLoadInProgress, request.version))
             }
         }
+        // A member with an id has passed before, or is older than the link.
+        if MirroredOffsets.hidesTopics(protocolType: message.protocolType), message.memberId.isEmpty {
+            return gate.pass(request, of: message.groupId, resume: resume)
+        }
+        let topics = message.protocols.prefix(1).flatMap {
+            MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType)
+        }
+        gate.pass(request, of: message.groupId, reading: topics, resume: resume)
     }
 
     private func perform(_ message: JoinGroupRequest, _ request: Request) {
