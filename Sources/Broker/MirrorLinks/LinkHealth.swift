@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Mirror
 import PeerCalls
@@ -48,7 +49,8 @@ final class LinkHealth {
         let outage = topics.outage.flatMap { context.isController && context.now - $0.since >= context.limits.stallMax ? $0.reason : nil }
         set(.mirrorSourceDown, outage.map { [findings.unreachable($0)] } ?? [])
         set(.mirrorStalled, findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures)
-        set(.mirrorGroupStuck, groups.stuck.compactMap(findings.finding(about:)))
+        let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
+        set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
     }
 

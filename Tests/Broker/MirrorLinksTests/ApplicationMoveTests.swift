@@ -29,10 +29,24 @@ extension LinkedPair {
         try pair.link()
     }
 
-    private func update(topics: [String]? = nil, excluding excluded: [String]? = nil) throws {
+    private func update(excluding excluded: [String]) throws {
         var changes = LinkUpdate()
-        (changes.topics, changes.excludedTopics) = (topics, excluded)
+        changes.excludedTopics = excluded
         try pair.succeed(.update(link: "old", changes: changes))
+    }
+
+    /// Runs the `update` command with this option that a finding's remedy prints.
+    private func follow(_ code: String, _ option: String) throws {
+        let remedy = try #require(pair.perform(.promotion { $0.isDryRun = true }).findings.first { $0.code == code }).remedy
+        let command = try #require(remedy.split(separator: "`").first { $0.hasPrefix("martlet mirror update old \(option) ") })
+        let patterns: [String] = command.split(separator: " ").filter { $0.hasPrefix("'") }.map { String($0.dropFirst().dropLast()) }
+        var changes = LinkUpdate()
+        switch option {
+        case "--topics": changes.topics = patterns
+        case "--exclude-topics": changes.excludedTopics = patterns
+        default: changes.excludedGroups = patterns
+        }
+        _ = try pair.perform(.update(link: "old", changes: changes))
     }
 
     private func runOnSource() throws {
@@ -47,7 +61,9 @@ extension LinkedPair {
         #expect(try pair.blockers() == ["group-partly-mirrored"])
         #expect(try pair.join(on: mirror).errorCode == .coordinatorLoadInProgress)
         #expect(try pair.status.groups.first?.detail == "it also uses topics that are not mirrored: g-totals-changelog")
-        try update(topics: ["orders.*", "g-.*"], excluding: [])
+        try update(excluding: [])
+        try follow("group-waiting", "--topics")
+        #expect(try pair.status.topicPatterns == ["orders.*", "g-totals-changelog"])
         try pair.run { try pair.join(on: mirror).errorCode == .none }
         #expect(try pair.offset(on: mirror) == 3)
     }
@@ -86,9 +102,7 @@ extension LinkedPair {
 
     @Test func anExcludedGroupOfWorkersNeitherWaitsNorBlocks() throws {
         _ = try joinWorker(on: source)
-        var changes = LinkUpdate()
-        changes.excludedGroups = ["workers"]
-        try pair.succeed(.update(link: "old", changes: changes))
+        try follow("group-on-source", "--exclude-groups")
         #expect(try pair.blockers().isEmpty)
         #expect(try joinWorker(on: mirror).errorCode == .none)
     }
@@ -119,11 +133,10 @@ extension LinkedPair {
         try pair.create("invoices", on: mirror)
         #expect(try pair.blockers() == ["topic-on-both-sides"])
         try pair.run { mirror.problems == [.mirrorStalled] }
-        if isUnrelated {
-            try update(excluding: ["invoices"])
-        } else {
+        try follow("topic-on-both-sides", isUnrelated ? "--exclude-topics" : "--topics")
+        if !isUnrelated {
             _ = try pair.ask(DeleteTopicsRequest.with { ($0.topicNames, $0.timeoutMs) = (["invoices"], 1000) }, version: 4, on: mirror)
-            try update(topics: ["orders.*", "invoices"])
+            try pair.run(for: .seconds(2))
             #expect(mirror.image.topics["invoices"]?.id == source.image.topics["invoices"]?.id)
         }
         try pair.run { try mirror.problems.isEmpty && pair.blockers().isEmpty }

@@ -11,7 +11,10 @@ struct LinkFindings {
     let link: String
     var topics: [LinkedTopic] = []
     var progress = LinkProgress()
+    /// The remedies for groups need them.
+    var settings = LinkSettings()
 
+    private var advice: LinkUpdateAdvice { LinkUpdateAdvice(link: link, settings: settings) }
     private var following: [LinkedTopic] { topics.filter(\.state.phase.followsSource) }
 
     func unreachable(_ reason: String) -> MirrorFinding {
@@ -106,11 +109,12 @@ struct LinkFindings {
             let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
             return MirrorFinding(.groupOnBothSides, text, remedy: "Stop its consumers in one cluster")
         case .waiting:
-            let remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
+            var remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
+            if !group.unmirroredTopics.isEmpty { remedy = remedyForMissingTopics(of: group) }
             return MirrorFinding(.groupWaiting, "group \(group.name) cannot start here yet: \(group.detail)", remedy: remedy)
         case _ where group.hasFailed:
             let text = "the offsets of group \(group.name) are not copied: \(group.detail)"
-            let remedy = "Remove the cause, or run `martlet mirror update \(link) --exclude-groups`"
+            let remedy = "Remove the cause, or run \(advice.excluding(group: group.name))"
             return MirrorFinding(.groupNotCopied, text, remedy: remedy)
         case .returning:
             let remedy = "Stop its consumers here, and start them on the source once `martlet mirror status \(link)` shows it as idle"
@@ -123,12 +127,16 @@ struct LinkFindings {
     /// - Parameter severity: for the groups that have not moved.
     func partlyMirrored(_ groups: [LinkGroupStatus], _ severity: MirrorFinding.Severity) -> [MirrorFinding] {
         let names = Set(following.map(\.name))
-        let remedy =
-            "Add them to the expressions of `martlet mirror update \(link) --topics`. If it no longer reads one, use --exclude-topics"
         return groups.filter { !$0.unmirroredTopics.isEmpty && !names.isDisjoint(with: $0.topics) }.map { group -> MirrorFinding in
             let text = "group \(group.name) also uses topics that are not mirrored: \(Phrase.list(group.unmirroredTopics))"
+            let remedy = remedyForMissingTopics(of: group)
             return MirrorFinding(.groupPartlyMirrored, text, remedy: remedy, as: group.state == .moved ? .warning : severity)
         }
+    }
+
+    private func remedyForMissingTopics(of group: LinkGroupStatus) -> String {
+        guard !group.topics.isEmpty else { return "Follow the advice for these topics in `martlet mirror status \(link)`" }
+        return "Run \(advice.adding(topics: group.unmirroredTopics)). If it no longer reads one, add that to the link's --exclude-topics"
     }
 
     // MARK: - Promotion
@@ -180,7 +188,7 @@ struct LinkFindings {
         let text = "group \(group.name) still runs on the source\(evidence.isEmpty ? "" : " (\(evidence))"), and \(effect)"
         var remedy = "Point its consumers at this cluster\(severity == .blocker ? ", or add --ignore-clients" : "")"
         if group.topics.isEmpty {
-            remedy += ". If it uses no mirrored topic, name it in `martlet mirror update \(link) --exclude-groups`"
+            remedy += ". If it uses no mirrored topic, run \(advice.excluding(group: group.name))"
         } else if group.sourceMembers.isEmpty {
             remedy += ". If it has stopped, run `martlet mirror move-group \(link) \(group.name)`"
         }

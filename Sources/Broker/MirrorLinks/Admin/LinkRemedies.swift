@@ -70,7 +70,7 @@ struct LinkRemedies {
 
     private func awaitOffsets(_ topics: [String], _ findings: [MirrorFinding], attemptsLeft: Int) {
         target.source.surveyGroups(refreshes: true) { survey in
-            let words = LinkFindings(link: name)
+            let words = LinkFindings(link: name, settings: target.link.settings)
             let isComplete = survey.failure == nil && !survey.groups.contains(where: \.hasFailed)
             guard isComplete || attemptsLeft == 0 else {
                 return admin.retry("still copying offsets") { awaitOffsets(topics, findings, attemptsLeft: attemptsLeft - 1) }

@@ -10,7 +10,7 @@ extension LinkStatus {
         source.context.progress(of: topics) { progress in
             source.surveyGroups(refreshes: false) { groups in
                 var status = LinkStatus(link, topics: topics)
-                let words = LinkFindings(link: link.name, topics: topics, progress: progress)
+                let words = LinkFindings(link: link.name, topics: topics, progress: progress, settings: link.settings)
                 status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
                 (status.groups, status.sourceError) = (groups.groups, session.topics.outage?.reason ?? "")
                 if !status.sourceError.isEmpty {

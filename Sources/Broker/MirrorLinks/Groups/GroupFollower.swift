@@ -69,7 +69,7 @@ final class GroupFollower {
     }
 
     var lastingFailures: [MirrorFinding] {
-        let findings = LinkFindings(link: source.name)
+        let findings = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
         if let failure { return context.now - failure.since >= context.limits.stallMax ? [findings.groupsUnknown(failure.reason)] : [] }
         let lasting = known.inOrder.filter { context.now - $0.value.since >= context.limits.stallMax }
         return lasting.compactMap { status($0.value) }.filter(\.hasFailed).compactMap(findings.finding(about:))
@@ -79,7 +79,7 @@ final class GroupFollower {
     private func status(_ entry: Known) -> LinkGroupStatus? {
         guard var status = entry.outcome?.status else { return nil }
         if isHeld(entry), let obstacle = entry.outcome?.obstacle { (status.state, status.detail) = (.waiting, obstacle) }
-        if entry.watch?.last.hidesTopics == true, status.state == .onSource { return status }
+        if entry.watch?.hidesTopics == true, status.state == .onSource { return status }
         return status.topics.isEmpty && !status.hasFailed && (status.state == .idle || status.state == .onSource) ? nil : status
     }
 

@@ -16,10 +16,14 @@ struct CommitWatch {
     private(set) var hasSeenCommit = false
     /// The topics of its latest members. A group without members has no subscription.
     private(set) var subscription: [String]
+    /// It outlasts the group, which the source deletes soon after its last member if it has no offsets.
+    private(set) var hidesTopics: Bool
     /// The longest time that it has waited before a commit without members.
     private var longestPause = Duration.zero
 
-    init(_ group: SourceGroup, at now: Instant) { (last, since, subscription) = (group, now, group.subscription) }
+    init(_ group: SourceGroup, at now: Instant) {
+        (last, since, subscription, hidesTopics) = (group, now, group.subscription, group.hidesTopics)
+    }
 
     mutating func observe(_ group: SourceGroup, at now: Instant) {
         // Offsets that only disappear have expired.
@@ -29,6 +33,7 @@ struct CommitWatch {
             (since, hasSeenCommit) = (now, !hadMembers)
         }
         if !group.subscription.isEmpty || group.kind == nil { subscription = group.subscription }
+        if group.hasProtocol { hidesTopics = group.hidesTopics }
         last = group
     }
 
@@ -112,7 +117,7 @@ struct GroupPlan {
         (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
         if !status.topics.isEmpty { status.unmirroredTopics = Array(facts.unmirroredTopics.prefix(20)) }
-        if source.hidesTopics { status.unmirroredTopics = Array(facts.shadowedTopics.prefix(20)) }
+        if facts.watch.hidesTopics { status.unmirroredTopics = Array(facts.shadowedTopics.prefix(20)) }
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }

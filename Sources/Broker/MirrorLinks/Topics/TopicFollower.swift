@@ -136,9 +136,10 @@ final class TopicFollower {
         }
         for name in SourceCatalog(all).shadowedTopics(of: link, mirrors: source.topics, in: image) where skipped[name] == nil {
             let text = "topic \(name) was created here, and lacks the records of the source's topic of that name"
+            let advice = LinkUpdateAdvice(link: link.name, settings: link.settings)
             let remedy =
-                "Stop its clients here, delete it here, and add it to the expressions of `martlet mirror update \(link.name) --topics`. "
-                + "If the two are unrelated, use --exclude-topics"
+                "Stop its clients here, save the records that you need, delete it here, and run \(advice.adding(topics: [name])). "
+                + "If the two are unrelated, run \(advice.excluding(topics: [name]))"
             skipped[name] = [MirrorFinding(.topicOnBothSides, text, remedy: remedy, as: link.addsTopics ? .blocker : .warning)]
         }
         for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
