@@ -86,6 +86,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let mirrors = FeatureLevel(14)
     /// New schemas with metadata or rules get the GUIDs of Confluent's registry.
     public static let confluentGUIDs = FeatureLevel(15)
+    /// A planned promotion copies the transactional ids of a mirror's source.
+    public static let mirroredTransactionalIDs = FeatureLevel(15)
     /// A partition logs its unclean election, which starts the share groups that have no start offset.
     public static let recoveryNotices = FeatureLevel(15)
     /// Recovery points have the delivery state of share groups, and a restore returns it.

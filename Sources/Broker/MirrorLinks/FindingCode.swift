@@ -144,6 +144,10 @@ struct FindingCode {
     static let openTransaction = Self("open-transaction", .blocker)
     /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
     static let transactionalProducer = Self("transactional-producer", .warning)
+    /// The source's transactional ids are not copied, so Flink cannot restore an exactly-once sink here. That needs Kafka 3.0 and feature
+    /// level 15. It blocks a planned promotion if the source hides the ids. Remedy: Allow the link's user Describe on all transactional
+    /// ids, or remove the reported cause and repeat the promotion.
+    static let transactionsNotCopied = Self("transactions-not-copied", .warning)
     /// Producers still write directly to the source. It is a warning with `--ignore-clients`. Remedy: Point them at this cluster.
     static let producerOnSource = Self("producer-on-source", .blocker)
     /// Producers have recently written directly to the source. Remedy: Check that they have moved or stopped.

@@ -111,6 +111,7 @@ final class LinkSession {
     let access: AccessFollower
     let groups: GroupFollower
     let phases: PhaseDriver
+    let transactions: TransactionCopier
     let topicJob: RecurringJob
     let accessJob: RecurringJob
     let groupJob: RecurringJob
@@ -125,7 +126,8 @@ final class LinkSession {
         topicJob = RecurringJob(context, round: topics.round)
         accessJob = RecurringJob(context, round: access.round)
         groupJob = RecurringJob(context, round: groups.round)
-        aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source).round)
+        transactions = TransactionCopier(source)
+        aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source, transactions: transactions).round)
         phases = PhaseDriver(source, aftercare: aftercareJob)
         phaseJob = RecurringJob(context, round: phases.round)
         health = LinkHealth(source, topics: topics, access: access, groups: groups, phases: phases, problems: problems)

@@ -88,7 +88,7 @@ package final class Transactions: CoordinatorLogic {
 
     /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.
     func log(_ change: TransactionRecord.Change, of name: String, in decision: inout TransactionDecision) {
-        if case .ending(let commits, _, _, _, _) = change { tally.note(commits: commits) }
+        if case .ending(let commits, _, _, _, _) = change, image.transactions[name]?.isMirrored != true { tally.note(commits: commits) }
         let record = TransactionRecord(name, at: decision.wallTime, change)
         image.replay(record)
         memory.update(name) { $0 = TransactionFootprint(name, image.transactions[name]) }

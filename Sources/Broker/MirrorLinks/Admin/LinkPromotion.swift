@@ -16,7 +16,10 @@ struct LinkPromotion {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         // A repeated request only waits for the first.
-        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return awaitEnd(of: target.topics, []) }
+        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else {
+            guard !target.session.transactions.findings.isEmpty else { return awaitEnd(of: target.topics, []) }
+            return target.session.transactions.copy { _ in awaitEnd(of: target.topics, []) }
+        }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
@@ -117,9 +120,11 @@ struct LinkPromotion {
     private func respond(about topics: [LinkedTopic], _ findings: [MirrorFinding]) {
         let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
         let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
+        let uncopied: [MirrorFinding] = done.contains { $0.state.phase == .forced } ? [] : target.session.transactions.findings
         admin.respond(
             MirrorReply(
-                failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)", topics: done.map(\.name),
-                findings: LinkFindings(link: name, topics: failed).history + findings))
+                failed.isEmpty && uncopied.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)",
+                topics: done.map(\.name),
+                findings: LinkFindings(link: name, topics: failed).history + uncopied + findings))
     }
 }

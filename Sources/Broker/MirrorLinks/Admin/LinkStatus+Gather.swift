@@ -24,6 +24,7 @@ extension LinkStatus {
                     groups.groups.compactMap(words.finding(about:)), session.topics.findings, session.access.findings,
                 ].joined()
                 status.findings += words.partlyMirrored(groups.groups, .warning)
+                status.findings += session.transactions.findings
                 status.findings += words.missingSchemas(in: source.context.image, .warning)
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))

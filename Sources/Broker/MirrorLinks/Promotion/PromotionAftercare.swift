@@ -7,6 +7,7 @@ import PeerCalls
 /// On the controller, completes promotions and reversals after the writes have resumed.
 struct PromotionAftercare {
     let source: LinkSource
+    let transactions: TransactionCopier
 
     private var context: LinkContext { source.context }
 
@@ -16,7 +17,13 @@ struct PromotionAftercare {
         let pending = topics.filter { $0.state.groupRule == .pending }
         let failingBack = topics.filter { $0.state.isFailingBack && $0.state.phase == .copying }
         let pause = context.limits.offsetInterval / ((promoted + pending + failingBack).isEmpty ? 1 : 8)
-        releaseGroups(of: promoted) { followGroups(of: pending) { discardOwnRecords(of: failingBack) { done(pause) } } }
+        complete(promoted) { followGroups(of: pending) { discardOwnRecords(of: failingBack) { done(pause) } } }
+    }
+
+    /// The release of the groups ends a promotion, so the transactional ids are copied before it.
+    private func complete(_ topics: [LinkedTopic], done: @escaping () -> Void) {
+        guard topics.contains(where: { $0.state.phase == .promoted }) else { return releaseGroups(of: topics, done: done) }
+        transactions.copy { isSettled in releaseGroups(of: isSettled ? topics : [], done: done) }
     }
 
     /// Copies all offsets a last time. After that only the groups that are still on the source depend on it.

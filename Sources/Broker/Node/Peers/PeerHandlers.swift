@@ -94,6 +94,9 @@ struct PeerHandlers: Sendable {
         table.add(LowerOffsetsCall.self) { call, _, respond in
             home.post { if let links = $0.startLinks() { links.lowerOffsets(call, respond: respond) } else { respond(LoweredOffsets()) } }
         }
+        table.add(AdoptTransactionsCall.self) { call, _, respond in
+            home.post { MirroredTransactionStore.adopt(call, on: $0.gateway, done: respond) }
+        }
         table.add(PartitionProgressCall.self) { call, _, respond in
             gather(from: cores) { core -> [PartitionProgress] in
                 guard let mirrors = core.mirrors else { return [] }

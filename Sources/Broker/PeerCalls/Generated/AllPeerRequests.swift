@@ -39,4 +39,5 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     GroupArrivalCall.self,  // 222
     LinkGroupsCall.self,  // 223
     LowerOffsetsCall.self,  // 224
+    AdoptTransactionsCall.self,  // 225
 ]

@@ -2,6 +2,7 @@
 
 package import Coordination
 package import Environment
+package import KafkaProtocol
 
 /// Has the controller run an operation that the sender has authorized.
 package struct MirrorAdminCall: PeerCall {
@@ -321,5 +322,65 @@ extension PartitionProgress.Stage: PeerValue {
         case .stopped:
             writer.int(UInt8(4))
         }
+    }
+}
+
+/// Gives the leader of a transaction coordinator shard the final states of a source's transactional ids. `POLICY_VIOLATION`: the shard has
+/// no memory for some. Since `FeatureLevel.mirroredTransactionalIDs`.
+package struct AdoptTransactionsCall: PeerCall {
+    package static let kind: UInt8 = 225
+    package typealias Response = ErrorCode
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var shard: RaftGroupID
+    package var transactions: [SourceTransaction]
+
+    package init(shard: RaftGroupID, transactions: [SourceTransaction]) {
+        self.shard = shard
+        self.transactions = transactions
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let shard = try RaftGroupID(from: &reader)
+        let transactions = try [SourceTransaction](from: &reader)
+        self.init(shard: shard, transactions: transactions)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.shard.write(to: &writer)
+        self.transactions.write(to: &writer)
+    }
+}
+
+/// A transactional id of a source that has no open transaction.
+package struct SourceTransaction: PeerValue, Equatable {
+    package var name: String
+    package var producerID: Int64
+    package var producerEpoch: Int16
+    /// How its last transaction ended; nil if its producer has not begun one.
+    package var isCommitted: Bool?
+
+    package init(name: String, producerID: Int64, producerEpoch: Int16, isCommitted: Bool?) {
+        self.name = name
+        self.producerID = producerID
+        self.producerEpoch = producerEpoch
+        self.isCommitted = isCommitted
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let name = try String(from: &reader)
+        let producerID = try Int64(from: &reader)
+        let producerEpoch = try Int16(from: &reader)
+        let isCommitted = try Bool?(from: &reader)
+        self.init(name: name, producerID: producerID, producerEpoch: producerEpoch, isCommitted: isCommitted)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.name.write(to: &writer)
+        self.producerID.write(to: &writer)
+        self.producerEpoch.write(to: &writer)
+        self.isCommitted.write(to: &writer)
     }
 }

@@ -14,6 +14,9 @@ extension Transactions {
         recoveryFence.fenceIfRestored(&decision)
         let known: TransactionImage
         let current = image.transactions[name]
+        if let current, current.isMirrored {
+            return decision.respond(reply, MirroredIDs.end(current, producer, commits: commits, raisesEpoch: raisesEpoch))
+        }
         // The client is retrying because the response was lost.
         let isRepeated = raisesEpoch && current?.former == producer
         switch find(name, isRepeated ? current?.producer ?? producer : producer) {

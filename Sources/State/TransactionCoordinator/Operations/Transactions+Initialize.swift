@@ -20,7 +20,7 @@ extension Transactions {
         guard timeoutMilliseconds > 0, timeoutMilliseconds <= settings.timeoutMillisecondsMax else {
             return decision.respond(reply, .failure(.invalidTransactionTimeout))
         }
-        guard let known = image.transactions[name] else {
+        guard let known = image.transactions[name], !known.isMirrored else {
             guard memory.admits(TransactionFootprint(name, participants: 0).bytes, for: name, by: user) else {
                 return decision.respond(reply, .failure(.policyViolation))
             }

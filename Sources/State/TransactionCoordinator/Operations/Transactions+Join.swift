@@ -78,7 +78,7 @@ extension Transactions {
 
     func find(_ name: String, _ producer: ProducerIdentity) -> Result<TransactionImage, ErrorCode> {
         guard !name.isEmpty else { return .failure(.invalidRequest) }
-        guard let known = image.transactions[name] else { return .failure(.invalidProducerIdMapping) }
+        guard let known = image.transactions[name], !known.isMirrored else { return .failure(.invalidProducerIdMapping) }
         guard known.producer.id == producer.id else {
             // A rotation of the producer id fences like any other epoch bump.
             return .failure(producer.isLast && known.former == producer ? .producerFenced : .invalidProducerIdMapping)
