@@ -43,7 +43,11 @@ struct FindingCode {
     static let topicsPending = Self("topics-pending", .note)
     /// Topics no longer match the link, but stay mirrors. Remedy: Promote or delete them.
     static let topicsKept = Self("topics-kept", .note)
-    /// The link cannot read a topic's settings on the source. Remedy: Allow the link's user Read and DescribeConfigs on the topic.
+    /// The source may hide topics from the link, such as the changelogs of Kafka Streams. Remedy: Allow the link's user Describe on all
+    /// topics.
+    static let topicsHidden = Self("topics-hidden", .warning)
+    /// The link's user lacks a permission on a topic of the source. Remedy: Allow it Read and DescribeConfigs on the topic, and Write
+    /// unless the link is `--read-only`.
     static let topicDenied = Self("topic-denied", .blocker)
     /// A topic is deleted on the source, or hidden from the link's user. It blocks a recopy. Remedy: Check the source's ACLs. Or delete the
     /// topic here too, or keep it with `martlet mirror promote --force`.
@@ -106,6 +110,9 @@ struct FindingCode {
     /// The link cannot read the source's groups, so their offsets may be old. It is a warning in the status, in a reversal and with
     /// `--ignore-clients`. Remedy: Check both clusters. If the source is lost, run `martlet mirror promote --force`.
     static let groupsUnknown = Self("groups-unknown", .blocker)
+    /// The source may hide groups from the link. It is a warning with `--ignore-clients`, and if the link selects its groups. Remedy: Allow
+    /// the link's user Describe on all groups, or name those that it may describe in `--groups`.
+    static let groupsHidden = Self("groups-hidden", .blocker)
     /// A group still runs on the source. It is a warning with `--ignore-clients` and when the link is deleted, and a note in a reversal.
     /// A group that commits without members counts until it has moved, or has committed nothing for ten times
     /// `limits.links.group-quiet-ms` and for three times its longest pause. Kafka Connect and other groups that name no topics always

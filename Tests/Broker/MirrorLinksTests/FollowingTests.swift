@@ -212,9 +212,27 @@ import Testing
             AccessRule(.deny, .all, on: ResourcePattern(.group, "g"), to: "User:*"),
         ]
         commit([.addRules(rules)], on: pair.source)
-        try pair.link()
-        let findings = try pair.perform(.promotion { $0.isDryRun = true }).findings
-        #expect(findings.filter { $0.severity == .blocker }.map(\.code) == ["copy-not-started", "group-not-copied"])
+        #expect(try pair.perform(.create(link: "old", settings: LinkedPair.settings, isDryRun: false)).code == .policyViolation)
+        try pair.run(for: .milliseconds(500))
+        #expect(try pair.blockers() == ["copy-not-started", "group-not-copied", "topic-denied"])
+    }
+
+    @Test func aNewLinkNamesEachPermissionThatItLacksOnTheSource() throws {
+        let pair = try withAuthorizer()
+        var settings = LinkedPair.settings
+        func findings() throws -> [MirrorFinding] { try pair.perform(.create(link: "old", settings: settings, isDryRun: true)).findings }
+        func allow(_ operation: AccessOperation, _ resource: ResourcePattern, to user: String = "User:*") {
+            commit([.addRules([AccessRule(.allow, operation, on: resource, to: user)])], on: pair.source)
+        }
+        let (topics, groups, orders) = (ResourcePattern(.topic, "*"), ResourcePattern(.group, "*"), ResourcePattern(.topic, "orders"))
+        for resource in [topics, groups] { allow(.all, resource, to: "User:admin") }
+        allow(.describe, orders)
+        #expect(try findings().map(\.code) == ["topic-denied", "topic-denied", "topic-denied", "topics-hidden", "groups-hidden"])
+        for resource in [topics, groups] { allow(.describe, resource) }
+        for operation in [AccessOperation.read, .describeConfigs] { allow(operation, orders) }
+        #expect(try findings().map(\.text) == ["the link's user lacks Write on the source's orders"])
+        settings.forwardsWrites = false
+        #expect(try findings().isEmpty)
     }
 
     @Test func aCommandThatDoesLessThanAskedSaysSo() throws {

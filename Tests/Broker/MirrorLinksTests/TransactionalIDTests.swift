@@ -76,6 +76,7 @@ import Testing
     @Test func aForcedPromotionConfirmsNoCommit() throws {
         let old = try commitOnSource(version: 3)
         try pair.succeed(.promotion { $0.isForced = true })
+        try pair.run(for: .seconds(3))
         #expect(try end(old, version: 3, on: pair.mirror) == .invalidProducerIdMapping)
     }
 }

@@ -141,7 +141,7 @@ def test_a_rotated_password_stops_the_link_until_it_is_updated(link: Link, sourc
         return properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "limited", password).java))
 
     # The ACLs that `mirror create --help` asks for.
-    acls.acls(source, "add", "limited", "--topic", link.name, "--allow", "Read,DescribeConfigs")
+    acls.acls(source, "add", "limited", "--topic", link.name, "--allow", "Read,Write,DescribeConfigs")
     acls.acls(source, "add", "limited", "--group", "*", "--cluster", "--allow", "Describe")
     link.create(set_password("first"), address=f"localhost:{source.login_port}")
     link.wait_until_copied(link.name)

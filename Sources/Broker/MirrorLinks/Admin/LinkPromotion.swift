@@ -61,10 +61,23 @@ struct LinkPromotion {
                             findings.append(
                                 MirrorFinding(.linkReverting, "the link is going back to the source", remedy: remedy))
                         }
-                        done(topics, findings + session.access.findings)
+                        findings += session.access.findings
+                        checkPermissions(topics, progress, clients: clients) { [findings] in done(topics, findings + $0) }
                     }
                 }
             }
+        }
+    }
+
+    private func checkPermissions(
+        _ topics: [LinkedTopic], _ progress: LinkProgress, clients: MirrorFinding.Severity, done: @escaping SourcePermissions.Done
+    ) {
+        let following = topics.filter(\.state.phase.followsSource)
+        let severity: MirrorFinding.Severity = clients == .blocker ? .blocker : .warning
+        let permissions = SourcePermissions(client: target.source.client, link: name, settings: target.link.settings)
+        permissions.check(topics: following.map(\.name), needsWrite: false, clients: severity) { denials in
+            guard progress.named(following).contains(where: { $0.report.transactionalProducers > 0 }) else { return done(denials) }
+            permissions.checkTransactionalIDs(at: context.image.featureLevel, severity) { done(denials + $0) }
         }
     }
 

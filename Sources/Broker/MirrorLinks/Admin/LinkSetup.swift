@@ -66,13 +66,17 @@ struct LinkSetup {
                 let link = MirrorLink(
                     name: name, sourceClusterID: cluster, isSourceMartlet: reply.code != .unsupportedVersion, settings: settings)
                 let names = Set(LinkFilter(topicsOf: link).select(all.map(\.name)))
-                client.close()
-                add(link, matching: all.filter { $0.partitionCount > 0 && names.contains($0.name) }, isDryRun: isDryRun)
+                let matching = all.filter { $0.partitionCount > 0 && names.contains($0.name) }
+                let permissions = SourcePermissions(client: client, link: name, settings: settings)
+                permissions.check(topics: matching.map(\.name), needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
+                    client.close()
+                    add(link, matching: matching, denials: denials, isDryRun: isDryRun)
+                }
             }
         }
     }
 
-    private func add(_ link: MirrorLink, matching: [SourceTopic], isDryRun: Bool) {
+    private func add(_ link: MirrorLink, matching: [SourceTopic], denials: [MirrorFinding], isDryRun: Bool) {
         let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
         var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
         for topic in matching {
@@ -92,10 +96,10 @@ struct LinkSetup {
         } then: {
             let (message, names) = ("\(isDryRun ? "would mirror" : "mirroring") \(size)", topics.map(\.name))
             guard !isDryRun, let session = admin.host.session(link.name) else {
-                return respond(message, topics: names, findings + unmatched)
+                return respond(message, topics: names, findings + denials + unmatched)
             }
             session.source.log(.info, "\(admin.principal) has created the link to cluster \(link.sourceClusterID)")
-            refresh(session) { respond(message, topics: names, $0 + unmatched) }
+            refresh(session) { respond(message, topics: names, $0 + denials + unmatched) }
         }
     }
 

@@ -13,8 +13,9 @@ struct CreateMirror: AsyncParsableCommand {
         discussion: """
             Records keep their offsets. New topics that match are mirrored too. Until promotion, writes are forwarded to the source.
 
-            With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the groups and the \
-            cluster. Forwarding needs Write on the topics, `revert` needs Read on the groups, and --quotas needs DescribeConfigs on the cluster.
+            With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the cluster and on all \
+            topics, groups and transactional ids. Forwarding needs Write on the topics, `revert` needs Read on the groups, and --quotas \
+            needs DescribeConfigs on the cluster.
 
             EXAMPLES
               martlet mirror create old --from kafka.example.com:9092 --command-config old.properties --topics 'orders.*'
