@@ -19,6 +19,7 @@ from harness.logins import PLAIN, SCRAM_256, SCRAM_512, Login
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import NODES, Node
 from harness.provider import AUDIENCE, ISSUER, Provider
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=40)
 
@@ -103,6 +104,41 @@ def test_a_link_keeps_its_client_certificate_without_the_files(link: Link, sourc
     link.source.write(link.name, 5)
     target.start()
     link.wait_until_copied(link.name)
+
+
+def test_a_client_file_may_name_jks_stores(link: Link, source: Node, tmp_path: pathlib.Path) -> None:
+    def keytool(*words: object) -> None:
+        subprocess.run(["keytool", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-noprompt", *map(str, words)], check=True, timeout=DEADLINE)
+
+    made, interim, keys, trust = source.certificates, tmp_path / "client.p12", tmp_path / "keys.jks", tmp_path / "trust.jks"
+    export = ["-in", made.certificate(), "-inkey", made.key(), "-name", "client", "-passout", "pass:interim", "-out", interim]
+    subprocess.run(["openssl", "pkcs12", "-export", *export], check=True)
+    origin = ["-srckeystore", interim, "-srcstorepass", "interim", "-srcalias", "client"]
+    keytool("-importkeystore", *origin, "-destkeystore", keys, "-deststoretype", "JKS", "-deststorepass", "of-the-store", "-destkeypass", SECRET)
+    keytool("-importcert", "-alias", "ca", "-file", made.ca, "-keystore", trust, "-storetype", "JKS", "-storepass", "of-the-store")
+    settings = {"security.protocol": "SSL", "ssl.truststore.location": trust, "ssl.keystore.location": keys}
+    settings |= {"ssl.keystore.password": "of-the-store", "ssl.key.password": SECRET}
+    address = f"localhost:{source.mutual_port}"
+    for setting in ["ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"]:
+        assert setting in link.create(properties(tmp_path, settings | {setting: "wrong"}), address=address, status=1)
+    (tmp_path / "short.jks").write_bytes(trust.read_bytes()[:100])
+    assert "damaged" in link.create(properties(tmp_path, settings | {"ssl.truststore.location": tmp_path / "short.jks"}), address=address, status=1)
+    link.create(properties(tmp_path, settings), address=address)
+    link.wait_until_copied(link.name)
+
+
+def test_a_deleted_links_password_is_erased(source: Node, new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
+    def holders() -> str:
+        # Unlike a loop here, grep goes on when the node deletes a file meanwhile.
+        return subprocess.run(["grep", "-rls", SECRET, node.directory / "data"], capture_output=True, text=True).stdout
+
+    node = new_node(SETTINGS | {"limits.disk.erasure-max-ms": 2000})
+    link = Link(Site(source), Site(node))
+    link.source.create(link.name)
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "mirror", SECRET).java)), address=f"localhost:{source.login_port}")
+    until("a checkpoint has the password", lambda: "checkpoint" in holders())
+    link.run("delete", "--delete-topics", "--execute")
+    until("no file has it", lambda: not holders())
 
 
 def test_a_link_renews_its_oauth_token(link: Link, source: Node, provider: Provider, tmp_path: pathlib.Path) -> None:

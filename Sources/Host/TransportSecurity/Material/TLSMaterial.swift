@@ -139,7 +139,7 @@ struct TLSMaterial: Sendable {
     /// More than any certificate file has.
     private static let bytesMax = 16 << 20
 
-    private static func read(_ path: String, _ texts: [String: [UInt8]]) throws(TLSProblem) -> [UInt8] {
+    static func read(_ path: String, _ texts: [String: [UInt8]]) throws(TLSProblem) -> [UInt8] {
         if let bytes = texts[path] { return bytes }
         guard let file = fopen(path, "re") else { throw TLSProblem("\(path) cannot be read: \(String(cString: strerror(errno)))") }
         defer { fclose(file) }

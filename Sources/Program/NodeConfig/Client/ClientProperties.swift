@@ -68,16 +68,31 @@ package struct ClientProperties: Equatable, Sendable {
             texts[name] = text
             return name
         }
-        let authorities = self[.trustStore] ?? name(ofText: .trustStore) ?? name(ofText: .trustedCertificates)
+        var authorities = self[.trustStore] ?? name(ofText: .trustStore) ?? name(ofText: .trustedCertificates)
         let key = self[.keyFile] ?? name(ofText: .keyFile) ?? name(ofText: .keyText)
         var identity: TLSFiles?
         if let certificate = self[.keyStore] ?? name(ofText: .keyStore) ?? name(ofText: .certificateChain) {
             identity = TLSFiles(certificate: certificate, key: key ?? certificate, keyPassword: self[.keyPassword])
             identity?.storePassword = self[.keyStorePassword]
         }
+        for key in [Key.trustStore, .keyStore] {
+            guard let file = self[key], let text = try convertedJavaStore(key) else { continue }
+            // One store can be both, so each use gets its own name.
+            let name = "\(file) (\(key.rawValue))"
+            texts[name] = text
+            if key == .trustStore { authorities = name } else { identity = TLSFiles(certificate: name, key: name, keyPassword: nil) }
+        }
         return try TLSDialler(
             authorities: authorities, password: self[.trustStorePassword], identity: identity, texts: texts, policy: try policy(),
             checksHostName: self[.hostNameCheck] != Self.noHostNameCheck)
+    }
+
+    /// The PEM text for the trust store or the key store; nil unless the setting names a JKS store.
+    func convertedJavaStore(_ key: Key) throws -> [UInt8]? {
+        guard key == .trustStore || key == .keyStore, let file = self[key] else { return nil }
+        let setting: Key = key == .trustStore ? .trustStorePassword : .keyStorePassword
+        guard let store = try JavaKeyStore.read(file, password: self[setting], setting: setting.rawValue) else { return nil }
+        return key == .trustStore ? try store.authorities() : try store.identity(keyPassword: self[.keyPassword])
     }
 
     static let noHostNameCheck = "none"

@@ -53,11 +53,11 @@ package struct SourceSettings: Sendable {
         _ = try properties.dialler()
         for key in Self.files.keys where properties.usesTLS {
             guard let file = properties[key] else { continue }
-            let bytes = try Data(contentsOf: URL(fileURLWithPath: file))
+            let bytes: [UInt8] = try properties.convertedJavaStore(key) ?? Array(Data(contentsOf: URL(fileURLWithPath: file)))
             guard bytes.count <= Self.fileBytesMax else {
                 throw ConfigurationError("\(file) is larger than \(Self.fileBytesMax >> 10) KiB: keep only the source's certificates in it")
             }
-            properties.fileContents[key] = Array(bytes)
+            properties.fileContents[key] = bytes
         }
         for key in Key.paths { properties[key] = nil }
         try checkSASL()
