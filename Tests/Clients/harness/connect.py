@@ -44,13 +44,16 @@ class Worker:
             self.settings[f"{kind}.storage.topic"] = f"connect-{kind}"
             self.settings[f"{kind}.storage.replication.factor"] = "-1"
 
-    def start(self, timeout: float = 2 * DEADLINE) -> None:
-        """Waits until the worker takes requests."""
+    def launch(self) -> None:
         settings = self.directory / "worker.properties"
         settings.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
         command = ["java", *QUICK_START, "-Dlog4j2.level=WARN", "-cp", ":".join(self.classes), "org.apache.kafka.connect.cli.ConnectDistributed", settings]
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def start(self, timeout: float = 2 * DEADLINE) -> None:
+        """Waits until the worker takes requests."""
+        self.launch()
         end = time.monotonic() + timeout
         while self.ask("/connectors") is None:
             assert self.process.poll() is None and time.monotonic() < end, f"Kafka Connect takes no requests: {self.said()}"
