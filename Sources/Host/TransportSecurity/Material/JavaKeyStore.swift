@@ -51,14 +51,11 @@ package struct JavaKeyStore {
     private var keys: [KeyEntry] = []
     private var trusted: [[UInt8]] = []
 
-    /// Nil unless the file is a JKS store. Like Java, it checks the store's integrity only if there is a password.
-    /// - Parameter setting: the password's setting, for error messages.
-    package static func read(_ path: String, password: String?, setting: String) throws(TLSProblem) -> JavaKeyStore? {
-        let bytes = try TLSMaterial.read(path, [:])
-        return bytes.starts(with: magic) ? try JavaKeyStore(bytes, path: path, password: password, setting: setting) : nil
-    }
+    package static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic) }
 
-    private init(_ bytes: [UInt8], path: String, password: String?, setting: String) throws(TLSProblem) {
+    /// Like Java, it checks the store's integrity only if there is a password.
+    /// - Parameter setting: the password's setting, for error messages.
+    package init(_ bytes: [UInt8], path: String, password: String?, setting: String) throws(TLSProblem) {
         (self.path, self.password) = (path, password)
         let contents = bytes.dropLast(Self.digestBytes)
         if let password, Self.digest(password, Self.checksumSalt + Array(contents)) != Array(bytes.suffix(Self.digestBytes)) {
@@ -134,4 +131,9 @@ package struct JavaKeyStore {
         let text = Data(der).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
         return Array("-----BEGIN \(label)-----\n\(text)\n-----END \(label)-----\n".utf8)
     }
+}
+
+extension TLSFiles {
+    /// The bytes of a certificate file or a store, whose format a client must know before it can use them.
+    package static func contents(of path: String) throws(TLSProblem) -> [UInt8] { try TLSMaterial.read(path, [:]) }
 }

@@ -76,7 +76,11 @@ package struct ClientProperties: Equatable, Sendable {
             identity?.storePassword = self[.keyStorePassword]
         }
         for key in [Key.trustStore, .keyStore] {
-            guard let file = self[key], let text = try convertedJavaStore(key) else { continue }
+            guard let file = self[key] else { continue }
+            // A pipe can be read only once.
+            let bytes = try texts[file] ?? TLSFiles.contents(of: file)
+            texts[file] = bytes
+            guard let text = try convertedJavaStore(bytes, of: key) else { continue }
             // One store can be both, so each use gets its own name.
             let name = "\(file) (\(key.rawValue))"
             texts[name] = text
@@ -87,11 +91,11 @@ package struct ClientProperties: Equatable, Sendable {
             checksHostName: self[.hostNameCheck] != Self.noHostNameCheck)
     }
 
-    /// The PEM text for the trust store or the key store; nil unless the setting names a JKS store.
-    func convertedJavaStore(_ key: Key) throws -> [UInt8]? {
-        guard key == .trustStore || key == .keyStore, let file = self[key] else { return nil }
+    /// The PEM text for the trust store or the key store; nil unless its bytes are a JKS store.
+    func convertedJavaStore(_ bytes: [UInt8], of key: Key) throws -> [UInt8]? {
+        guard key == .trustStore || key == .keyStore, let file = self[key], JavaKeyStore.isOne(bytes) else { return nil }
         let setting: Key = key == .trustStore ? .trustStorePassword : .keyStorePassword
-        guard let store = try JavaKeyStore.read(file, password: self[setting], setting: setting.rawValue) else { return nil }
+        let store = try JavaKeyStore(bytes, path: file, password: self[setting], setting: setting.rawValue)
         return key == .trustStore ? try store.authorities() : try store.identity(keyPassword: self[.keyPassword])
     }
 

@@ -53,7 +53,8 @@ package struct SourceSettings: Sendable {
         _ = try properties.dialler()
         for key in Self.files.keys where properties.usesTLS {
             guard let file = properties[key] else { continue }
-            let bytes: [UInt8] = try properties.convertedJavaStore(key) ?? Array(Data(contentsOf: URL(fileURLWithPath: file)))
+            let contents = try TLSFiles.contents(of: file)
+            let bytes = try properties.convertedJavaStore(contents, of: key) ?? contents
             guard bytes.count <= Self.fileBytesMax else {
                 throw ConfigurationError("\(file) is larger than \(Self.fileBytesMax >> 10) KiB: keep only the source's certificates in it")
             }
