@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import HashTreeCollections
 import KafkaProtocol
 import PeerCalls
 import Replication
@@ -51,9 +50,7 @@ final class GroupGate {
     /// The same for a group whose protocol names no topics, such as Kafka Connect's. It may use those of any link.
     func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
         let image = cluster.metadata
-        let unsettled = image.mirrors.links.filter { link in
-            if case .moved = image.mirrors.ledger(of: link.name).groups[Name(group)] { false } else { true }
-        }
+        let unsettled = image.mirrors.links.filter { !image.mirrors.hasMoved(group, from: $0.name) }
         pass(request, of: group, reading: unsettled.flatMap { LinkedTopic.all(of: $0.name, in: image).map(\.record.name) }, resume: resume)
     }
 

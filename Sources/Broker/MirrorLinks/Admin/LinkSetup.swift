@@ -68,7 +68,12 @@ struct LinkSetup {
                 let names = Set(LinkFilter(topicsOf: link).select(all.map(\.name)))
                 let matching = all.filter { $0.partitionCount > 0 && names.contains($0.name) }
                 let permissions = SourcePermissions(client: client, link: name, settings: settings)
-                permissions.check(topics: matching.map(\.name), needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
+                // A topic that an earlier link has promoted may be fenced on the source.
+                let image = context.image
+                let copied = matching.map(\.name).filter { topic in
+                    image.topics[topic].map { image.mirrors[$0.id]?.phase.followsSource == true } ?? true
+                }
+                permissions.check(topics: copied, needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
                     client.close()
                     add(link, matching: matching, denials: denials, isDryRun: isDryRun)
                 }

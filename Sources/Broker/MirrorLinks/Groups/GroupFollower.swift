@@ -99,9 +99,7 @@ final class GroupFollower {
         known[outcome.status.name] = entry
     }
 
-    private func hasMoved(_ group: String) -> Bool {
-        if case .moved = context.image.mirrors.ledger(of: source.name).groups[Name(group)] { true } else { false }
-    }
+    private func hasMoved(_ group: String) -> Bool { context.image.mirrors.hasMoved(group, from: source.name) }
 
     // MARK: - Passes
 

@@ -69,6 +69,10 @@ package struct MirrorTable: Sendable {
     /// Nil for a topic that was never part of a link.
     package subscript(topic: KafkaUUID) -> MirroredTopic? { box?.contents.topics[topic] }
 
+    package func hasMoved(_ group: String, from link: String) -> Bool {
+        if case .moved = ledger(of: link).groups[Name(group)] { true } else { false }
+    }
+
     /// Whether a mirrored topic with this id was deleted here.
     package func isRetired(_ id: KafkaUUID) -> Bool { box?.contents.retiredIDs.contains(id) ?? false }
 
