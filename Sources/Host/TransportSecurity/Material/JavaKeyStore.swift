@@ -1,5 +1,4 @@
 import COpenSSL
-import Foundation
 
 /// A store in Java's JKS format, as the properties files of clients often name it. It is converted to PEM, which every release reads.
 package struct JavaKeyStore {
@@ -128,8 +127,16 @@ package struct JavaKeyStore {
     }
 
     private static func pem(_ label: String, _ der: [UInt8]) -> [UInt8] {
-        let text = Data(der).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
-        return Array("-----BEGIN \(label)-----\n\(text)\n-----END \(label)-----\n".utf8)
+        var text = Array("-----BEGIN \(label)-----\n".utf8)
+        // 48 bytes are one line of Base64, to which libcrypto appends a zero.
+        for start in stride(from: 0, to: der.count, by: 48) {
+            let part = Array(der.dropFirst(start).prefix(48))
+            var line = [UInt8](repeating: 0, count: 65)
+            let count = EVP_EncodeBlock(&line, part, Int32(part.count))
+            text.append(contentsOf: line.prefix(Int(count)))
+            text.append(UInt8(ascii: "\n"))
+        }
+        return text + Array("-----END \(label)-----\n".utf8)
     }
 }
 
