@@ -134,10 +134,11 @@ struct LinkPromotion {
         let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
         let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
         let uncopied: [MirrorFinding] = done.contains { $0.state.phase == .forced } ? [] : target.session.transactions.findings
+        let others: [MirrorFinding] = uncopied + findings
         admin.respond(
             MirrorReply(
                 failed.isEmpty && uncopied.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)",
                 topics: done.map(\.name),
-                findings: LinkFindings(link: name, topics: failed).history + uncopied + findings))
+                findings: LinkFindings(link: name, topics: failed).history + others))
     }
 }

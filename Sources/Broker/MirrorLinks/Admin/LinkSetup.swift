@@ -91,7 +91,7 @@ struct LinkSetup {
                 topics.append(topic)
             }
         }
-        let unmatched = Self.unmatched(link.settings.topics, among: matching.map(\.name))
+        let others: [MirrorFinding] = denials + Self.unmatched(link.settings.topics, among: matching.map(\.name))
         let size = "\(Phrase.count(topics.count, "topic")) with \(Phrase.count(topics.reduce(0) { $0 + $1.partitionCount }, "partition"))"
         admin.decide { image throws(MirrorReply) in
             try Self.admit(link, to: image, limits: limits)
@@ -101,10 +101,10 @@ struct LinkSetup {
         } then: {
             let (message, names) = ("\(isDryRun ? "would mirror" : "mirroring") \(size)", topics.map(\.name))
             guard !isDryRun, let session = admin.host.session(link.name) else {
-                return respond(message, topics: names, findings + denials + unmatched)
+                return respond(message, topics: names, findings + others)
             }
             session.source.log(.info, "\(admin.principal) has created the link to cluster \(link.sourceClusterID)")
-            refresh(session) { respond(message, topics: names, $0 + denials + unmatched) }
+            refresh(session) { respond(message, topics: names, $0 + others) }
         }
     }
 

@@ -39,7 +39,12 @@ struct CommitWatch {
 
     /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
     /// one reset of an idle group's offsets from counting for days.
-    func patience(quiet: Duration) -> Duration { min(max(quiet * 10, longestPause * 3), quiet * 300) }
+    func patience(quiet: Duration) -> Duration {
+        let shortest: Duration = quiet * 10
+        let longest: Duration = quiet * 300
+        let learned: Duration = longestPause * 3
+        return min(max(shortest, learned), longest)
+    }
 }
 
 /// What is known of one group on both sides of a link.
@@ -72,7 +77,8 @@ struct GroupFacts {
         let read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
         var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
         if !missing.isEmpty { missing = LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(missing) }
-        return Set(missing + catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }).sorted()
+        let state: [String] = catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }
+        return Set(missing).union(state).sorted()
     }
 
     /// A worker of Kafka Connect creates the topics that it lacks before it joins, and would run its connectors without their offsets.
