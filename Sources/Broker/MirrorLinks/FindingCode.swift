@@ -43,7 +43,11 @@ struct FindingCode {
     static let topicsPending = Self("topics-pending", .note)
     /// Topics no longer match the link, but stay mirrors. Remedy: Promote or delete them.
     static let topicsKept = Self("topics-kept", .note)
-    /// The link cannot read a topic's settings on the source. Remedy: Allow the link's user Read and DescribeConfigs on the topic.
+    /// The source may hide topics from the link, such as the changelogs of Kafka Streams. Remedy: Allow the link's user Describe on all
+    /// topics.
+    static let topicsHidden = Self("topics-hidden", .warning)
+    /// The link's user lacks a permission on a topic of the source. Remedy: Allow it Read and DescribeConfigs on the topic, and Write
+    /// unless the link is `--read-only`.
     static let topicDenied = Self("topic-denied", .blocker)
     /// A topic is deleted on the source, or hidden from the link's user. It blocks a recopy. Remedy: Check the source's ACLs. Or delete the
     /// topic here too, or keep it with `martlet mirror promote --force --topics`.
@@ -60,6 +64,10 @@ struct FindingCode {
     /// This cluster has another topic with the name of one on the source. Remedy: Delete the local topic, or run `martlet mirror update
     /// --exclude-topics`.
     static let topicExists = Self("topic-exists", .blocker)
+    /// A client has created a topic here that the source also has, so its records are split between the clusters. It is a warning after
+    /// the link's promotion. Remedy: Delete the local topic, and add the source's with `martlet mirror update --topics`. If the two are
+    /// unrelated, name it in `--exclude-topics`.
+    static let topicOnBothSides = Self("topic-on-both-sides", .blocker)
     /// A topic was deleted and created again on the source. Remedy: Delete the local topic to mirror the new one, or keep it with `martlet
     /// mirror promote --force --topics`.
     static let topicRecreated = Self("topic-recreated", .blocker)
@@ -102,13 +110,19 @@ struct FindingCode {
     /// The link cannot read the source's groups, so their offsets may be old. It is a warning in the status, in a reversal and with
     /// `--ignore-clients`. Remedy: Check both clusters. If the source is lost, run `martlet mirror promote --force`.
     static let groupsUnknown = Self("groups-unknown", .blocker)
+    /// The source may hide groups from the link. It is a warning with `--ignore-clients`, and if the link selects its groups. Remedy: Allow
+    /// the link's user Describe on all groups, or name those that it may describe in `--groups`.
+    static let groupsHidden = Self("groups-hidden", .blocker)
     /// A group still runs on the source. It is a warning with `--ignore-clients` and when the link is deleted, and a note in a reversal.
-    /// Remedy: Point its consumers at this cluster.
+    /// A group that commits without members counts until it has moved, or has committed nothing for ten times
+    /// `limits.links.group-quiet-ms` and for three times its longest pause. Kafka Connect and other groups that name no topics always
+    /// count. Remedy: Point its consumers at this cluster. Run `martlet mirror move-group` if it has stopped, or `martlet mirror update
+    /// --exclude-groups` if it uses no mirrored topic.
     static let groupOnSource = Self("group-on-source", .blocker)
     /// A group runs in both clusters, so it processes records twice. Remedy: Stop its consumers in one cluster.
     static let groupOnBothSides = Self("group-on-both-sides", .warning)
-    /// A group cannot start here yet. Remedy: Stop its members on the source. `martlet mirror move-group` starts it at once, with the
-    /// offsets copied so far.
+    /// A group cannot start here yet. It blocks a planned promotion. Remedy: Stop its members on the source. `martlet mirror move-group`
+    /// starts it at once, with the offsets copied so far.
     static let groupWaiting = Self("group-waiting", .warning)
     /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
     /// run `martlet mirror update --exclude-groups`.
@@ -116,7 +130,9 @@ struct FindingCode {
     /// A group has not gone back to the source yet. Remedy: Stop its consumers here, and start them on the source once the status shows the
     /// group as idle.
     static let groupReturning = Self("group-returning", .warning)
-    /// A group also reads topics that are not mirrored. Remedy: If it still needs them, add them with `martlet mirror update --topics`.
+    /// A group cannot move, because it also reads topics that are not mirrored, or keeps Kafka Streams' state in them. It blocks a planned
+    /// promotion, unless the group has moved. Remedy: Add them with `martlet mirror update --topics`. If the group no longer reads one,
+    /// name that in `--exclude-topics`.
     static let groupPartlyMirrored = Self("group-partly-mirrored", .warning)
     /// The link has not seen a group that you move. Remedy: Check its name in `martlet mirror status`.
     static let groupUnknown = Self("group-unknown", .warning)
@@ -135,6 +151,10 @@ struct FindingCode {
     static let openTransaction = Self("open-transaction", .blocker)
     /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
     static let transactionalProducer = Self("transactional-producer", .warning)
+    /// The source's transactional ids are not copied, so Flink cannot restore an exactly-once sink here. That needs Kafka 3.0 and feature
+    /// level 15. It blocks a planned promotion if the source hides the ids. Remedy: Allow the link's user Describe on all transactional
+    /// ids, or remove the reported cause and repeat the promotion.
+    static let transactionsNotCopied = Self("transactions-not-copied", .warning)
     /// Producers still write directly to the source. It is a warning with `--ignore-clients`. Remedy: Point them at this cluster.
     static let producerOnSource = Self("producer-on-source", .blocker)
     /// Producers have recently written directly to the source. Remedy: Check that they have moved or stopped.

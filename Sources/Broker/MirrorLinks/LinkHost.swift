@@ -39,6 +39,7 @@ package final class LinkHost {
         guard let session = session(call.link) else { return respond(LinkGroups()) }
         guard call.refreshes else { return respond(session.groups.report) }
         session.groups.examinesAll = true
+        session.source.catalog.discard()
         session.groupJob.runSoon { respond(session.groups.report) }
     }
 
@@ -62,10 +63,14 @@ final class LinkSource {
     let name: String
     let context: LinkContext
     let client: SourceClient
+    let catalog: SourceCatalogCache
     /// Sorting thousands of topics in every round of every job would keep an idle node busy.
     private var cached: (version: UInt64?, topics: [LinkedTopic]) = (nil, [])
 
-    init(name: String, context: LinkContext, client: SourceClient) { (self.name, self.context, self.client) = (name, context, client) }
+    init(name: String, context: LinkContext, client: SourceClient) {
+        (self.name, self.context, self.client) = (name, context, client)
+        catalog = SourceCatalogCache(client: client, context: context)
+    }
 
     /// Nil once the link is deleted.
     var link: MirrorLink? { context.image.mirrors.link(name) }
@@ -106,6 +111,7 @@ final class LinkSession {
     let access: AccessFollower
     let groups: GroupFollower
     let phases: PhaseDriver
+    let transactions: TransactionCopier
     let topicJob: RecurringJob
     let accessJob: RecurringJob
     let groupJob: RecurringJob
@@ -120,7 +126,8 @@ final class LinkSession {
         topicJob = RecurringJob(context, round: topics.round)
         accessJob = RecurringJob(context, round: access.round)
         groupJob = RecurringJob(context, round: groups.round)
-        aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source).round)
+        transactions = TransactionCopier(source)
+        aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source, transactions: transactions).round)
         phases = PhaseDriver(source, aftercare: aftercareJob)
         phaseJob = RecurringJob(context, round: phases.round)
         health = LinkHealth(source, topics: topics, access: access, groups: groups, phases: phases, problems: problems)

@@ -47,6 +47,13 @@ final class GroupGate {
         hold(Held(links: links, moves: moves) { resume($0 && request.connection.isAwaited) }, of: group)
     }
 
+    /// The same for a group whose protocol names no topics, such as Kafka Connect's. It may use those of any link.
+    func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
+        let image = cluster.metadata
+        let unsettled = image.mirrors.links.filter { !image.mirrors.hasMoved(group, from: $0.name) }
+        pass(request, of: group, reading: unsettled.flatMap { LinkedTopic.all(of: $0.name, in: image).map(\.record.name) }, resume: resume)
+    }
+
     /// Whether a share group must not get records of the topic yet. If so, this begins the group's move.
     func holds(_ group: String, in topic: KafkaUUID) -> Bool {
         guard cluster.hasLinks, case let links = links(holding: group, in: [topic]), !links.isEmpty else { return false }

@@ -16,7 +16,10 @@ struct LinkPromotion {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         // A repeated request only waits for the first.
-        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return awaitEnd(of: target.topics, []) }
+        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else {
+            guard !target.session.transactions.findings.isEmpty else { return awaitEnd(of: target.topics, []) }
+            return target.session.transactions.copy { _ in awaitEnd(of: target.topics, []) }
+        }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
@@ -46,11 +49,11 @@ struct LinkPromotion {
                 target.source.surveyGroups(refreshes: true) { groups in
                     let topics = target.topics
                     context.progress(of: topics) { progress in
-                        let words = LinkFindings(link: name, topics: topics, progress: progress)
+                        let words = LinkFindings(link: name, topics: topics, progress: progress, settings: target.link.settings)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
                         // After a reversal, the source forwards its producers' writes.
                         if clients != .note { findings += words.directProducers(clients, quiet: context.limits.groupQuiet) }
-                        findings += words.partlyMirrored(groups.groups)
+                        findings += words.partlyMirrored(groups.groups, clients == .blocker ? .blocker : .warning)
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
                         findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
@@ -58,10 +61,23 @@ struct LinkPromotion {
                             findings.append(
                                 MirrorFinding(.linkReverting, "the link is going back to the source", remedy: remedy))
                         }
-                        done(topics, findings + session.access.findings)
+                        findings += session.access.findings
+                        checkPermissions(topics, progress, clients: clients) { [findings] in done(topics, findings + $0) }
                     }
                 }
             }
+        }
+    }
+
+    private func checkPermissions(
+        _ topics: [LinkedTopic], _ progress: LinkProgress, clients: MirrorFinding.Severity, done: @escaping SourcePermissions.Done
+    ) {
+        let following = topics.filter(\.state.phase.followsSource)
+        let severity: MirrorFinding.Severity = clients == .blocker ? .blocker : .warning
+        let permissions = SourcePermissions(client: target.source.client, link: name, settings: target.link.settings)
+        permissions.check(topics: following.map(\.name), needsWrite: false, clients: severity) { denials in
+            guard progress.named(following).contains(where: { $0.report.transactionalProducers > 0 }) else { return done(denials) }
+            permissions.checkTransactionalIDs(at: context.image.featureLevel, severity) { done(denials + $0) }
         }
     }
 
@@ -117,9 +133,12 @@ struct LinkPromotion {
     private func respond(about topics: [LinkedTopic], _ findings: [MirrorFinding]) {
         let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
         let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
+        let uncopied: [MirrorFinding] = done.contains { $0.state.phase == .forced } ? [] : target.session.transactions.findings
+        let others: [MirrorFinding] = uncopied + findings
         admin.respond(
             MirrorReply(
-                failed.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)", topics: done.map(\.name),
-                findings: LinkFindings(link: name, topics: failed).history + findings))
+                failed.isEmpty && uncopied.isEmpty ? .none : .policyViolation, "promoted \(Phrase.count(done.count, "topic"))\(rest)",
+                topics: done.map(\.name),
+                findings: LinkFindings(link: name, topics: failed).history + others))
     }
 }

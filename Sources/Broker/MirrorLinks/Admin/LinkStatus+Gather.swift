@@ -10,7 +10,7 @@ extension LinkStatus {
         source.context.progress(of: topics) { progress in
             source.surveyGroups(refreshes: false) { groups in
                 var status = LinkStatus(link, topics: topics)
-                let words = LinkFindings(link: link.name, topics: topics, progress: progress)
+                let words = LinkFindings(link: link.name, topics: topics, progress: progress, settings: link.settings)
                 status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
                 (status.groups, status.sourceError) = (groups.groups, session.topics.outage?.reason ?? "")
                 if !status.sourceError.isEmpty {
@@ -23,7 +23,8 @@ extension LinkStatus {
                     words.leaderless, words.troubles, session.phases.findings, words.lateWrites, forced.losses, words.history,
                     groups.groups.compactMap(words.finding(about:)), session.topics.findings, session.access.findings,
                 ].joined()
-                status.findings += words.partlyMirrored(groups.groups)
+                status.findings += words.partlyMirrored(groups.groups, .warning)
+                status.findings += session.transactions.findings
                 status.findings += words.missingSchemas(in: source.context.image, .warning)
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))

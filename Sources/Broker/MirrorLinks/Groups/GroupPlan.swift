@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import GroupCoordinator
 import HashTreeCollections
 import KafkaProtocol
@@ -13,16 +14,36 @@ struct CommitWatch {
     private(set) var since: Instant
     /// Whether the last change was made without members.
     private(set) var hasSeenCommit = false
+    /// The topics of its latest members. A group without members has no subscription.
+    private(set) var subscription: [String]
+    /// It outlasts the group, which the source deletes soon after its last member if it has no offsets.
+    private(set) var hidesTopics: Bool
+    /// The longest time that it has waited before a commit without members.
+    private var longestPause = Duration.zero
 
-    init(_ group: SourceGroup, at now: Instant) { (last, since) = (group, now) }
+    init(_ group: SourceGroup, at now: Instant) {
+        (last, since, subscription, hidesTopics) = (group, now, group.subscription, group.hidesTopics)
+    }
 
     mutating func observe(_ group: SourceGroup, at now: Instant) {
         // Offsets that only disappear have expired.
         if group.offsets.contains(where: { last.offsets[$0.key] != $0.value }) {
             let hadMembers = last.isRunning || group.isRunning || last.hasProtocol != group.hasProtocol
+            longestPause = hadMembers ? .zero : max(longestPause, now - since)
             (since, hasSeenCommit) = (now, !hadMembers)
         }
+        if !group.subscription.isEmpty || group.kind == nil { subscription = group.subscription }
+        if group.hasProtocol { hidesTopics = group.hidesTopics }
         last = group
+    }
+
+    /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
+    /// one reset of an idle group's offsets from counting for days.
+    func patience(quiet: Duration) -> Duration {
+        let shortest: Duration = quiet * 10
+        let longest: Duration = quiet * 300
+        let learned: Duration = longestPause * 3
+        return min(max(shortest, learned), longest)
     }
 }
 
@@ -31,6 +52,7 @@ struct GroupFacts {
     var name: String
     var link: MirrorLink
     var image: MetadataImage
+    var catalog: SourceCatalog
     var watch: CommitWatch
     /// When the source was asked.
     var now: Instant
@@ -49,13 +71,19 @@ struct GroupFacts {
         return LinkedTopic(record.id, in: image)
     }
 
-    /// Offsets outlast a subscription, so they count only if that is unknown. A topic that an earlier link has promoted is not missing.
+    /// The topics that the group would lack here. Offsets outlast a subscription, so they count only if that is unknown. The operator
+    /// can exclude a topic that the group reads, but not one that holds its state.
     var unmirroredTopics: [String] {
-        let names: [String] = source.subscription.isEmpty ? source.offsets.keys.map(\.topic) : source.subscription
-        return Set(names).sorted().filter { name in
-            guard let record = image.topics[name] else { return true }
-            return image.mirrors[record.id] == nil
-        }
+        let read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
+        var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
+        if !missing.isEmpty { missing = LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(missing) }
+        let state: [String] = catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }
+        return Set(missing).union(state).sorted()
+    }
+
+    /// A worker of Kafka Connect creates the topics that it lacks before it joins, and would run its connectors without their offsets.
+    var shadowedTopics: [String] {
+        catalog.shadowedTopics(of: link, mirrors: LinkedTopic.all(of: link.name, in: image), in: image)
     }
 
     /// Whether the source's offsets count for this topic.
@@ -95,16 +123,25 @@ struct GroupPlan {
         (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
         if !status.topics.isEmpty { status.unmirroredTopics = Array(facts.unmirroredTopics.prefix(20)) }
+        if facts.watch.hidesTopics { status.unmirroredTopics = Array(facts.shadowedTopics.prefix(20)) }
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }
+        let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
+        let hasMoved = place != nil && place != .remaining
+        if !hasMoved, !status.unmirroredTopics.isEmpty {
+            obstacle = "it also uses topics that are not mirrored: \(Phrase.list(status.unmirroredTopics))"
+        }
         obstacle = activity ?? obstacle
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
-        let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
-        if place != nil && place != .remaining {
+        if hasMoved {
             judgeMoved()
         } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
             (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")
+        } else if mayCommitAgain {
+            let patience = facts.watch.patience(quiet: facts.quiet).milliseconds / 1000
+            status.state = .onSource
+            status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
         if facts.link.isReverting { planReturn(progress) }
     }
@@ -115,6 +152,14 @@ struct GroupPlan {
 
     private var isQuiet: Bool { facts.now - facts.watch.since >= facts.quiet }
     private var isCommitting: Bool { facts.watch.hasSeenCommit && !isQuiet }
+
+    /// Whether a consumer that commits rarely may still run on the source. It does not keep the group from moving, which ends the doubt.
+    private var mayCommitAgain: Bool {
+        let (source, watch) = (facts.source, facts.watch)
+        guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
+        return facts.now - watch.since < watch.patience(quiet: facts.quiet)
+            && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
+    }
 
     /// Why the source's offsets may still change.
     private var activity: String? {
@@ -174,7 +219,8 @@ struct GroupPlan {
         let runsHere = facts.hasLocalMembers || facts.commitsLocally
         status.state = runsHere ? .onBothSides : .onSource
         // After a promotion, a consumer on the source is a forgotten one, and must not take the group back.
-        returns = !runsHere && !topics.isEmpty && topics.allSatisfy { $0.state.phase.followsSource }
+        let followsSource = !topics.isEmpty && topics.allSatisfy { $0.state.phase.followsSource }
+        returns = !runsHere && (facts.source.hidesTopics ? facts.link.addsTopics : followsSource)
     }
 
     private mutating func planReturn(_ progress: LinkProgress) {

@@ -135,6 +135,14 @@ final class TopicFollower {
             let remedy = "Delete it here too with \(commands.delete), or keep it with \(commands.force)"
             skipped[name] = [MirrorFinding(.topicMissing, text, remedy: remedy)]
         }
+        for name in SourceCatalog(all).shadowedTopics(of: link, mirrors: source.topics, in: image) where skipped[name] == nil {
+            let text = "topic \(name) was created here, and lacks the records of the source's topic of that name"
+            let advice = LinkUpdateAdvice(link: link.name, settings: link.settings)
+            let remedy =
+                "Stop its clients here, save the records that you need, delete it here, and run \(advice.adding(topics: [name])). "
+                + "If the two are unrelated, run \(advice.excluding(topics: [name]))"
+            skipped[name] = [MirrorFinding(.topicOnBothSides, text, remedy: remedy, as: link.addsTopics ? .blocker : .warning)]
+        }
         for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
             let remedy = "To use this cluster's registry, run `martlet schemas import` before consumers move"
             skipped[topic.name, default: []].append(

@@ -68,16 +68,35 @@ package struct ClientProperties: Equatable, Sendable {
             texts[name] = text
             return name
         }
-        let authorities = self[.trustStore] ?? name(ofText: .trustStore) ?? name(ofText: .trustedCertificates)
+        var authorities = self[.trustStore] ?? name(ofText: .trustStore) ?? name(ofText: .trustedCertificates)
         let key = self[.keyFile] ?? name(ofText: .keyFile) ?? name(ofText: .keyText)
         var identity: TLSFiles?
         if let certificate = self[.keyStore] ?? name(ofText: .keyStore) ?? name(ofText: .certificateChain) {
             identity = TLSFiles(certificate: certificate, key: key ?? certificate, keyPassword: self[.keyPassword])
             identity?.storePassword = self[.keyStorePassword]
         }
+        for key in [Key.trustStore, .keyStore] {
+            guard let file = self[key] else { continue }
+            // A pipe can be read only once.
+            let bytes = try texts[file] ?? TLSFiles.contents(of: file)
+            texts[file] = bytes
+            guard let text = try convertedJavaStore(bytes, of: key) else { continue }
+            // One store can be both, so each use gets its own name.
+            let name = "\(file) (\(key.rawValue))"
+            texts[name] = text
+            if key == .trustStore { authorities = name } else { identity = TLSFiles(certificate: name, key: name, keyPassword: nil) }
+        }
         return try TLSDialler(
             authorities: authorities, password: self[.trustStorePassword], identity: identity, texts: texts, policy: try policy(),
             checksHostName: self[.hostNameCheck] != Self.noHostNameCheck)
+    }
+
+    /// The PEM text for the trust store or the key store; nil unless its bytes are a JKS store.
+    func convertedJavaStore(_ bytes: [UInt8], of key: Key) throws -> [UInt8]? {
+        guard key == .trustStore || key == .keyStore, let file = self[key], JavaKeyStore.isOne(bytes) else { return nil }
+        let setting: Key = key == .trustStore ? .trustStorePassword : .keyStorePassword
+        let store = try JavaKeyStore(bytes, path: file, password: self[setting], setting: setting.rawValue)
+        return key == .trustStore ? try store.authorities() : try store.identity(keyPassword: self[.keyPassword])
     }
 
     static let noHostNameCheck = "none"
