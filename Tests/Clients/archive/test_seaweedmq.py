@@ -93,6 +93,10 @@ def check_typed_rows(node: Node, queue: SeaweedQueue) -> None:
     ]
     assert {"item": "STRING", "count": "INT64", "paid": "BOOL", "kafka_value": "BYTES"}.items() <= queue.columns("kafka", "typed").items()
 
+    assert figure(node, "martlet_seaweedmq_undecoded_records_total", "typed") == 0
+    Confluent(node.address).produce("typed", 0, [Record(b"no schema id"), Record(value[:-2])])
+    until("the undecodable values are counted", lambda: figure(node, "martlet_seaweedmq_undecoded_records_total", "typed") >= 2, pause=0.3)
+
 
 def isolated_subscriber(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
     node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer})

@@ -2,6 +2,7 @@ import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import SchemaRegistry
 import Storage
 
 /// The records of one read that a `read_committed` consumer would see.
@@ -12,6 +13,8 @@ struct CommittedRecords: Sendable {
     private(set) var byteCount = 0
     /// Whether a value has a schema id for which its row has no columns.
     private(set) var lacksSchema = false
+    /// The number of rows that have only the envelope, because their values cannot be decoded.
+    private(set) var undecodedCount = 0
 
     /// Rows can be much larger than their records. Beyond this size, the other records are left for the next read.
     private static let rowBytesMax = 4 << 20
@@ -32,7 +35,9 @@ struct CommittedRecords: Sendable {
             for record in try batch.records(limit: limit) where record.offset >= offset {
                 records.append(PublishedRecord(offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value))
                 byteCount += (record.key?.readableBytes ?? 0) + (record.value?.readableBytes ?? 0) + MemoryLayout<PublishedRecord>.stride
-                guard let fields = rows?.fields(of: record, lacksSchema: &lacksSchema) else { continue }
+                guard let (fields, failure) = rows?.row(of: record) else { continue }
+                if failure != nil { undecodedCount += 1 }
+                if failure == .unknownSchema { lacksSchema = true }
                 records[records.count - 1].fields = fields
                 byteCount += fields.reduce(0) { $0 + Self.size(of: $1) }
                 guard byteCount >= Self.rowBytesMax else { continue }

@@ -23,18 +23,19 @@ struct PublishedRows: Sendable {
 
     var columns: [PublishedColumn] { Self.envelope + (typed?.columns ?? []) }
 
-    /// - Parameter lacksSchema: set if the value has a schema id that ``typed`` does not know.
-    func fields(of record: Record, lacksSchema: inout Bool) -> [PublishedField] {
+    /// - Returns: the fields, and the reason if the value cannot be decoded. The row then has only the envelope.
+    func row(of record: Record) -> (fields: [PublishedField], failure: TopicColumns.Undecodable?) {
         let values: [PublishedField.Value?] = [
             .long(Int64(partition)), .long(record.offset), .long(record.timestamp), record.key.map { .bytes($0) },
             record.value.map { .bytes($0) }, record.headers.isEmpty ? nil : .string(Self.json(record.headers)),
             .boolean(record.key != nil), .boolean(record.value != nil),
         ]
         let fields = zip(Self.envelope, values).compactMap { column, value in value.map { PublishedField(column.name, $0) } }
-        guard let typed, let value = record.value else { return fields }
-        let decoded = typed.fields(of: value, header: record.headers.last { $0.name == Self.schemaHeader }?.value)
-        if decoded == nil { lacksSchema = true }
-        return fields + (decoded ?? [])
+        guard let typed, let value = record.value else { return (fields, nil) }
+        switch typed.fields(of: value, header: record.headers.last { $0.name == Self.schemaHeader }?.value) {
+        case .success(let decoded): return (fields + decoded, nil)
+        case .failure(let failure): return (fields, failure)
+        }
     }
 
     /// A list, because names may repeat.

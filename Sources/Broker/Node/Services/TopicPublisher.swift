@@ -200,7 +200,7 @@ final class TopicPublisher: CoreService {
         guard let stream = streams[group], let partition = context.engine.partition(group) else { return }
         stream.log?.isReading = false
         stream.log?.advance(to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
-        partition.publishing.activity.noteSent(found.records)
+        partition.publishing.activity.noteSent(found.records, undecoded: found.undecodedCount)
         if !found.records.isEmpty { stream.stream?.send(found.records) }
         publish(partition, at: context.environment.clock.now)
     }

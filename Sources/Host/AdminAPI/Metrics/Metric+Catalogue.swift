@@ -184,12 +184,15 @@ extension Metric {
     static let publishingSkipped = Metric(
         .counter, "martlet_seaweedmq_skipped_records_total", "topic",
         help: "Records that were deleted before SeaweedMQ was known to have stored them, in partitions that this node led.")
+    static let publishingUndecoded = Metric(
+        .counter, "martlet_seaweedmq_undecoded_records_total", "topic",
+        help: "Records that this node has sent without typed columns, because the value has no schema of its subject or does not match it.")
     static let segments = Metric(.gauge, "martlet_segments", help: "Segment files of all partitions on this node.")
 
     static let topics = [
         topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, archiveBytes,
         archiveWaiting, archiveOldestWaiting, archiveFailing, unpublished, publishingOldestWaiting, publishingSent, publishingStored,
-        publishingResent, publishingSkipped, segments,
+        publishingResent, publishingSkipped, publishingUndecoded, segments,
     ]
 
     // MARK: Replication

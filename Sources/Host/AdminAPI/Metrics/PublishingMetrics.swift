@@ -23,6 +23,7 @@ struct PublishingMetrics {
         write(.publishingStored, to: &text) { $0.stored }
         write(.publishingResent, to: &text) { $0.resent }
         write(.publishingSkipped, to: &text) { $0.skipped }
+        write(.publishingUndecoded, to: &text) { $0.undecoded }
     }
 
     private func write(_ metric: Metric, to text: inout MetricsText, _ count: (PublishingActivity.Counts) -> Int64) {

@@ -7,6 +7,15 @@ import RecordFormats
 /// Every version of the subject adds its top-level fields. A column never changes its type, because rows with the old type are stored
 /// already. A field whose name is taken by another type gets the name `NAME_TYPE`.
 package struct TopicColumns: Sendable {
+    /// Why a value has no fields.
+    package enum Undecodable: Error {
+        case noSchemaID
+        /// The subject did not have the value's schema id.
+        case unknownSchema
+        /// The value does not match its schema.
+        case mismatch
+    }
+
     private struct Decoder: Sendable {
         var schema: ParsedSchema
         /// By the name of the schema's field.
@@ -17,8 +26,7 @@ package struct TopicColumns: Sendable {
     private static let columnsMax = 1000
 
     package private(set) var columns: [PublishedColumn] = []
-    private var byID: [Int32: Decoder] = [:]
-    private var byGUID: [SchemaGUID: Decoder] = [:]
+    private var decoders: [FramedSchemaID: Decoder] = [:]
 
     /// A number that changes when the topic's schemas do. It is cheap enough for a core.
     package static func fingerprint(ofTopic topic: String, in image: RegistryImage) -> Int64 {
@@ -48,7 +56,7 @@ package struct TopicColumns: Sendable {
                 }
                 if let column = known[field] { decoder.columns[field.name, default: []].append(column) }
             }
-            (byID[stored.id], byGUID[stored.guid], byGUID[stored.contentGUID]) = (decoder, decoder, decoder)
+            for id in [FramedSchemaID.number(stored.id), .guid(stored.guid), .guid(stored.contentGUID)] { decoders[id] = decoder }
         }
     }
 
@@ -61,30 +69,23 @@ package struct TopicColumns: Sendable {
         }
     }
 
-    /// The fields of a value, without nulls. A value that has no schema id, or does not match its schema, has none.
+    /// The fields of a value, without nulls.
     /// - Parameter header: the record's `__value_schema_id`.
-    /// - Returns: nil if the value has a schema id that the subject did not have.
-    package func fields(of value: ByteBuffer, header: ByteBuffer?) -> [PublishedField]? {
+    package func fields(of value: ByteBuffer, header: ByteBuffer?) -> Result<[PublishedField], Undecodable> {
         let framed = Array(buffer: header ?? value)
-        let (found, idBytes): (Decoder?, Int)
-        if framed.count >= 5, framed[0] == 0 {
-            (found, idBytes) = (byID[framed[1..<5].reduce(0) { $0 << 8 | Int32($1) }], 5)
-        } else if framed.count >= 17, framed[0] == 1 {
-            (found, idBytes) = (byGUID[SchemaGUID(bytes: framed[1..<17])], 17)
-        } else {
-            return []
-        }
-        guard let decoder = found else { return nil }
+        guard let id = framed.withUnsafeBytes({ FramedSchemaID($0) }) else { return .failure(.noSchemaID) }
+        guard let decoder = decoders[id] else { return .failure(.unknownSchema) }
         let payload = header == nil ? nil : ArraySlice(value.readableBytesView)
-        let decoded = Result { try decoder.schema.decode(after: framed[idBytes...], payload: payload) }
-        guard case .success(.object(let members)) = decoded else { return [] }
+        let decoded = Result { try decoder.schema.decode(after: framed[id.size...], payload: payload) }
+        guard case .success(let content) = decoded else { return .failure(.mismatch) }
+        guard case .object(let members) = content else { return .success([]) }
         var fields: [PublishedField] = []
         for member in members {
             for column in decoder.columns[member.name] ?? [] {
                 if let value = Self.value(member.value, as: column.kind) { fields.append(PublishedField(column.name, value)) }
             }
         }
-        return fields
+        return .success(fields)
     }
 
     /// Decoding gives strings for Protobuf's 64-bit integers, for NaN and for the infinities.

@@ -12,11 +12,6 @@ package struct RecordValidator {
         case invalid([RecordFault], mayBeOutdated: Bool)
     }
 
-    private enum Identifier: Hashable {
-        case number(Int32)
-        case guid(SchemaGUID)
-    }
-
     private struct Unregistered: Error, CustomStringConvertible {
         var description: String
     }
@@ -32,9 +27,9 @@ package struct RecordValidator {
     private let image: RegistryImage
     private let parser: ParsedSchemas
     /// The id that the previous key and value had, if the id alone decides. Most batches have only one.
-    private var accepted: (key: Identifier?, value: Identifier?)
+    private var accepted: (key: FramedSchemaID?, value: FramedSchemaID?)
     /// Spares a batch with alternating ids the search through a subject's versions.
-    private var found: [Subject: [Identifier: StoredSchema]] = [:]
+    private var found: [Subject: [FramedSchemaID: StoredSchema]] = [:]
     /// Nil if only ids are checked.
     private var budget: BatchBudget?
 
@@ -75,16 +70,11 @@ package struct RecordValidator {
     {
         let header = record.headerCount > 0 ? try Self.header(of: record, isKey: isKey) : nil
         let framed = header ?? data
-        let id: Identifier
-        if framed.count >= 5, framed[0] == 0 {
-            id = .number(Int32(bigEndian: framed.loadUnaligned(fromByteOffset: 1, as: Int32.self)))
-        } else if framed.count >= 17, framed[0] == 1 {
-            id = .guid(SchemaGUID(bytes: framed[1..<17]))
-        } else {
+        guard let id = FramedSchemaID(framed) else {
             throw FormatError("it has no schema id. Topic \(topic) needs a serializer that uses the schema registry")
         }
         guard id != (isKey ? accepted.key : accepted.value) else { return }
-        try check(id, framing: framed.dropFirst(framed[0] == 0 ? 5 : 17), payload: header == nil ? nil : data, isKey: isKey, strategy)
+        try check(id, framing: framed.dropFirst(id.size), payload: header == nil ? nil : data, isKey: isKey, strategy)
     }
 
     private static func header(of record: RecordView, isKey: Bool) throws -> UnsafeRawBufferPointer? {
@@ -95,7 +85,7 @@ package struct RecordValidator {
     }
 
     private mutating func check(
-        _ id: Identifier, framing: Slice<UnsafeRawBufferPointer>, payload: UnsafeRawBufferPointer?, isKey: Bool,
+        _ id: FramedSchemaID, framing: Slice<UnsafeRawBufferPointer>, payload: UnsafeRawBufferPointer?, isKey: Bool,
         _ strategy: SchemaValidation.Strategy
     ) throws {
         let name: String
@@ -106,7 +96,7 @@ package struct RecordValidator {
         }
         let subject = try image.target(of: Subject(name, in: Subject.defaultContext))
         guard let schema = schema(id, of: subject) else {
-            throw Unregistered(description: "schema \(Self.text(id)) is not registered under subject '\(subject)' in the built-in registry")
+            throw Unregistered(description: "schema \(id) is not registered under subject '\(subject)' in the built-in registry")
         }
         if rules.checksPayloads {
             let parsed = try parser.parsed(schema, in: image, within: budget)
@@ -117,14 +107,15 @@ package struct RecordValidator {
     }
 
     /// A subject's first id is searched from its latest version. A second id indexes all versions.
-    private mutating func schema(_ id: Identifier, of subject: Subject) -> StoredSchema? {
+    private mutating func schema(_ id: FramedSchemaID, of subject: Subject) -> StoredSchema? {
         if let known = found[subject]?[id] { return known }
         let isFirst = found[subject] == nil
         guard found[subject]?.count ?? 0 <= 1 else { return nil }
-        var index: [Identifier: StoredSchema] = [:]
+        var index: [FramedSchemaID: StoredSchema] = [:]
         for version in (image.subjects[subject] ?? []).reversed() where !version.isDeleted {
             let schema = version.schema
-            let (number, guid, other) = (Identifier.number(schema.id), Identifier.guid(schema.guid), Identifier.guid(schema.contentGUID))
+            let number = FramedSchemaID.number(schema.id)
+            let (guid, other) = (FramedSchemaID.guid(schema.guid), FramedSchemaID.guid(schema.contentGUID))
             if !isFirst {
                 (index[number], index[guid], index[other]) = (schema, schema, schema)
             } else if id == number || id == guid || id == other {
@@ -136,25 +127,18 @@ package struct RecordValidator {
         return index[id]
     }
 
-    private func recordName(of id: Identifier, _ framing: Slice<UnsafeRawBufferPointer>) throws -> String {
+    private func recordName(of id: FramedSchemaID, _ framing: Slice<UnsafeRawBufferPointer>) throws -> String {
         let places: [ContextID] =
             switch id {
             case .number(let number): [ContextID(context: Subject.defaultContext, id: number)]
             case .guid(let guid): image.ids[guid] ?? []
             }
         guard let schema = places.compactMap({ image.schemas[$0]?.schema }).first else {
-            throw Unregistered(description: "schema \(Self.text(id)) is not registered")
+            throw Unregistered(description: "schema \(id) is not registered")
         }
         guard let name = try parser.parsed(schema, in: image, within: budget).recordName(after: ArraySlice(framing), within: budget) else {
-            throw FormatError("schema \(Self.text(id)) has no record name, which the topic's subject name strategy needs")
+            throw FormatError("schema \(id) has no record name, which the topic's subject name strategy needs")
         }
         return name
-    }
-
-    private static func text(_ id: Identifier) -> String {
-        switch id {
-        case .number(let number): "\(number)"
-        case .guid(let guid): "\(guid)"
-        }
     }
 }

@@ -74,8 +74,7 @@ struct PublishingTests {
         let binary = RecordHeader(name: ByteBuffer(string: "a"), value: ByteBuffer(bytes: [255, 0]))
         let headers = [RecordHeader("a", "text"), RecordHeader("b", nil), binary]
         let record = Record(offset: 7, timestamp: 9, key: ByteBuffer(), value: nil, headers: headers)
-        var lacksSchema = false
-        let fields = PublishedRows(partition: 2).fields(of: record, lacksSchema: &lacksSchema)
+        let fields = PublishedRows(partition: 2).row(of: record).fields
         let json = #"[{"name":"a","value":"text"},{"name":"b","value":null},{"name":"a","hex":"ff00"}]"#
         let names = ["partition", "offset", "timestamp", "key", "headers", "has_key", "has_value"]
         #expect(fields.map(\.name) == names.map { "kafka_\($0)" })

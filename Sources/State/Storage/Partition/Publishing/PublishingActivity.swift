@@ -9,6 +9,8 @@ package final class PublishingActivity {
         /// The part of `sent` that this replica had sent to the same destination before.
         package var resent: Int64 = 0
         package var skipped: Int64 = 0
+        /// The part of `sent` whose values could not be decoded into columns.
+        package var undecoded: Int64 = 0
     }
 
     var counts = Counts()
@@ -25,7 +27,8 @@ package final class PublishingActivity {
         destination = (position.destination, position.generation)
     }
 
-    package func noteSent(_ records: [PublishedRecord]) {
+    package func noteSent(_ records: [PublishedRecord], undecoded: Int) {
+        counts.undecoded += Int64(undecoded)
         counts.sent += Int64(records.count)
         for offset in records.lazy.map(\.offset) {
             if offset < sentEnd { counts.resent += 1 } else { sentEnd = offset + 1 }
