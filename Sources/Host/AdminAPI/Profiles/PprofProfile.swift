@@ -1,3 +1,4 @@
+import Environment
 import NIOCore
 
 /// A finished profile, and its encoding as the message `Profile` of pprof's `profile.proto`.
@@ -31,31 +32,33 @@ struct PprofProfile {
         // The format reserves index 0 for the empty string.
         _ = strings.index(of: "")
         var locations = NumberedNames()
-        var profile = PprofMessage()
-        func valueType(_ name: String, _ unit: String) -> PprofMessage {
-            PprofMessage([1: strings.index(of: name), 2: strings.index(of: unit)])
+        var profile = ByteBuffer()
+        func valueType(_ name: String, _ unit: String) -> ByteBuffer {
+            ByteBuffer.message([1: strings.index(of: name), 2: strings.index(of: unit)])
         }
         for (name, unit) in valueTypes { profile.add(.sampleType, valueType(name, unit)) }
         for sample in samples {
-            var message = PprofMessage()
-            for address in sample.addresses { message.add(1, locations.index(of: functions[address] ?? "[unknown]") + 1) }
-            for value in sample.values { message.add(2, value) }
+            var message = ByteBuffer()
+            for address in sample.addresses {
+                message.writeProtobuf(field: 1, number: locations.index(of: functions[address] ?? "[unknown]") + 1)
+            }
+            for value in sample.values { message.writeProtobuf(field: 2, number: value) }
             profile.add(.sample, message)
         }
         // One mapping, with its id, its file name and `has_functions`, so that pprof does not look for the program.
-        profile.add(.mapping, PprofMessage([1: 1, 5: strings.index(of: "martlet"), 7: 1]))
+        profile.add(.mapping, ByteBuffer.message([1: 1, 5: strings.index(of: "martlet"), 7: 1]))
         for (id, name) in zip(Int64(1)..., locations.names) {
-            var location = PprofMessage([1: id, 2: 1])
-            location.add(4, bytes: PprofMessage([1: id]).bytes)
+            var location = ByteBuffer.message([1: id, 2: 1])
+            location.writeProtobuf(field: 4, bytes: .message([1: id]))
             profile.add(.location, location)
-            profile.add(.function, PprofMessage([1: id, 2: strings.index(of: name)]))
+            profile.add(.function, ByteBuffer.message([1: id, 2: strings.index(of: name)]))
         }
         profile.add(.periodType, kind == .cpu ? valueType("cpu", "nanoseconds") : valueType("space", "bytes"))
-        profile.add(PprofField.period.rawValue, period)
-        profile.add(PprofField.start.rawValue, start)
-        profile.add(PprofField.duration.rawValue, nanoseconds)
-        for string in strings.names { profile.add(PprofField.string.rawValue, bytes: ByteBuffer(string: string)) }
-        return profile.bytes
+        profile.add(.period, number: period)
+        profile.add(.start, number: start)
+        profile.add(.duration, number: nanoseconds)
+        for string in strings.names { profile.add(.string, ByteBuffer(string: string)) }
+        return profile
     }
 }
 
@@ -86,33 +89,15 @@ private struct NumberedNames {
     }
 }
 
-/// Writes a Protobuf message whose field numbers are below 16. Generated code would be ten times as long.
-private struct PprofMessage {
-    private(set) var bytes = ByteBuffer()
-
-    init(_ integers: KeyValuePairs<UInt8, Int64> = [:]) {
-        for (field, value) in integers { add(field, value) }
+extension ByteBuffer {
+    /// A Protobuf message of integers, by field number.
+    fileprivate static func message(_ integers: KeyValuePairs<UInt8, Int64>) -> ByteBuffer {
+        var message = ByteBuffer()
+        for (field, value) in integers { message.writeProtobuf(field: field, number: value) }
+        return message
     }
 
-    mutating func add(_ field: UInt8, _ value: Int64) {
-        bytes.writeInteger(field << 3)
-        writeVarint(UInt64(bitPattern: value))
-    }
+    fileprivate mutating func add(_ field: PprofField, _ bytes: ByteBuffer) { writeProtobuf(field: field.rawValue, bytes: bytes) }
 
-    mutating func add(_ field: UInt8, bytes content: ByteBuffer) {
-        bytes.writeInteger(field << 3 | 2)
-        writeVarint(UInt64(content.readableBytes))
-        bytes.writeImmutableBuffer(content)
-    }
-
-    mutating func add(_ field: PprofField, _ message: PprofMessage) { add(field.rawValue, bytes: message.bytes) }
-
-    private mutating func writeVarint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes.writeInteger(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.writeInteger(UInt8(rest))
-    }
+    fileprivate mutating func add(_ field: PprofField, number: Int64) { writeProtobuf(field: field.rawValue, number: number) }
 }

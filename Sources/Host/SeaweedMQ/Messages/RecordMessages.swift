@@ -16,35 +16,32 @@ extension ByteBuffer {
         let messageLength = 1 + Self.size(UInt64(length)) + length
         reserveCapacity(minimumWritableBytes: 5 + messageLength)
         writeMessageHead(length: messageLength)
-        writeLength(length, field: 2)
-        writeField(1, key)
-        if valueSize > 0 { writeLength(valueSize, field: 2) }
+        writeProtobuf(field: 2, length: length)
+        writeProtobuf(field: 1, bytes: key)
+        if valueSize > 0 { writeProtobuf(field: 2, length: valueSize) }
         if let fields = record.fields {
             for field in fields { writeEntry(field) }
         } else {
             writeImmutableBuffer(value)
         }
-        writeInteger(UInt8(3 << 3))
-        writeNumber(time)
+        writeProtobuf(field: 3, number: Int64(time))
     }
 
     /// A row is a `RecordValue`, whose field 1 maps names to messages of the type `Value`. That type has one field for each kind.
     private mutating func writeEntry(_ field: PublishedField) {
-        writeLength(Self.entrySize(field), field: 1)
-        writeLength(field.name.utf8.count, field: 1)
+        writeProtobuf(field: 1, length: Self.entrySize(field))
+        writeProtobuf(field: 1, length: field.name.utf8.count)
         writeString(field.name)
-        writeLength(Self.size(of: field.value), field: 2)
+        writeProtobuf(field: 2, length: Self.size(of: field.value))
         switch field.value {
-        case .boolean(let flag): writeMultipleIntegers(UInt8(1 << 3), UInt8(flag ? 1 : 0))
-        case .long(let number):
-            writeInteger(UInt8(3 << 3))
-            writeNumber(UInt64(bitPattern: number))
+        case .boolean(let flag): writeProtobuf(field: 1, number: flag ? 1 : 0)
+        case .long(let number): writeProtobuf(field: 3, number: number)
         case .double(let number):
             writeInteger(UInt8(5 << 3 | 1))
             writeInteger(number.bitPattern, endianness: .little)
-        case .bytes(let bytes): writeField(6, bytes)
+        case .bytes(let bytes): writeProtobuf(field: 6, bytes: bytes)
         case .string(let text):
-            writeLength(text.utf8.count, field: 7)
+            writeProtobuf(field: 7, length: text.utf8.count)
             writeString(text)
         }
     }
@@ -59,25 +56,6 @@ extension ByteBuffer {
         case .bytes(let bytes): fieldSize(bytes.readableBytes)
         case .string(let text): fieldSize(text.utf8.count)
         }
-    }
-
-    private mutating func writeField(_ field: UInt8, _ content: ByteBuffer) {
-        writeLength(content.readableBytes, field: field)
-        writeImmutableBuffer(content)
-    }
-
-    private mutating func writeLength(_ length: Int, field: UInt8) {
-        writeInteger(field << 3 | 2)
-        writeNumber(UInt64(length))
-    }
-
-    private mutating func writeNumber(_ number: UInt64) {
-        var rest = number
-        while rest > 127 {
-            writeInteger(UInt8(truncatingIfNeeded: rest) | 128)
-            rest >>= 7
-        }
-        writeInteger(UInt8(rest))
     }
 
     private static func fieldSize(_ length: Int) -> Int { 1 + size(UInt64(length)) + length }
