@@ -132,8 +132,8 @@ extension NodeProblem.Kind {
     /// A restore from tiered storage is running or was interrupted, so consumers of its topics wait. Remedy: If it was interrupted, run the
     /// same `martlet archive restore` again. Alert: MartletBackgroundWorkFailing.
     package static let restoreIncomplete = Self("restore_incomplete", .degraded, mayStop: .anyNode)
-    /// Records wait for SeaweedMQ, which has stored no record of their partition for 120 s. Remedy: Check SeaweedMQ's broker and filer. The
-    /// problem names the last error. Alert: MartletBackgroundWorkFailing.
+    /// SeaweedMQ has stored nothing that waits for it for 120 s, or the user who set up publishing has lost a permission. Remedy: Check
+    /// SeaweedMQ's broker and filer, or the ACLs. The problem names the cause. Alert: MartletBackgroundWorkFailing.
     package static let publishingStalled = Self("publishing_stalled", .degraded, mayStop: .anyNode)
     /// Records were deleted before SeaweedMQ had stored them, so its topic may lack them. Remedy: Raise the topic's retention. Then clear
     /// the problem with `martlet topics publishing TOPIC --accept-loss --execute`. Alert: MartletBackgroundWorkFailing.

@@ -1,11 +1,13 @@
 """Users of one cluster cannot act for each other, and a node's log and files give nothing away."""
 
+import re
 import struct
 from collections.abc import Iterator
 
 import pytest
 
 from harness.node import Node
+from harness.waiting import until
 from harness.wire import Wire, blob, string
 
 pytestmark = pytest.mark.computes
@@ -78,6 +80,28 @@ def test_a_team_publishes_only_to_its_own_seaweedmq_topics(node):
         for key in (33, 44):
             assert alter(alice, key, "team.secret", "team-a/secret") == TOPIC_AUTHORIZATION_FAILED, "publishing needs Read"
     assert "team.foreign" not in node.martlet("topics", "list")
+
+    def await_denial(text: str) -> None:
+        def denials() -> list[str]:
+            return re.findall(r"topic (\S+) is not published to SeaweedMQ: User:alice .* lacks (\w+)", node.martlet("cluster", "status", status=None))
+
+        until(f"the denials are '{text}'", lambda: " ".join(" ".join(found) for found in set(denials())) == text, pause=0.3)
+
+    with connect(node, "alice") as alice:
+        assert alice.create_topic("team.forged", configs={"seaweedmq.topic": "team-a/forged", "seaweedmq.owner": "User:ANONYMOUS"}) == 0
+        for topic, target in {"team.own": "team-a/other-44", "team.forged": "team-a/forged"}.items():
+            node.martlet("acls", "add", "alice", "--deny", "read", "--topic", topic)
+            await_denial(f"{topic} Read")
+            assert alter(alice, 44, topic, target) == 0
+            remedy = re.search(r"`martlet\s+(topics\s+alter\s[^`]+)`", node.martlet("doctor", status=1))
+            assert remedy
+            node.martlet(*remedy[1].split())
+            await_denial("")
+        assert alter(alice, 44, "team.granted", "team-a/granted") == 0
+    node.martlet("acls", "add", "alice", "--deny", "write", "--topic", "/seaweedmq/team-a/granted")
+    await_denial("team.granted Write")
+    node.martlet("topics", "alter", "team.granted", "--config", "seaweedmq.topic=")
+    await_denial("")
 
 
 def test_repeated_failures_to_authenticate_are_one_line(node):

@@ -58,7 +58,7 @@ struct ConfigAlterer {
                 } else if case .group(let group) = alteration.resource, let refusal = deadLetters.refusal(of: alteration, of: group) {
                     outcomes[place] = refusal
                 } else {
-                    wanted.append((place, deadLetters.attributed(alteration)))
+                    wanted.append((place, targets.attributed(deadLetters.attributed(alteration))))
                 }
             case .failure(let error): outcomes[place] = (ErrorCode(error.kind), error.message)
             }

@@ -1,5 +1,6 @@
 import Authorization
 import ClusterMetadata
+import Environment
 import Gateway
 import KafkaProtocol
 
@@ -8,7 +9,7 @@ import KafkaProtocol
 ///
 /// The client needs AlterConfigs on the cluster, or Write on the topic resource `/seaweedmq/NAMESPACE/NAME`. No Kafka topic can begin with
 /// a slash, so a prefixed ACL for ordinary topics never covers a target by accident. Publishing exposes the records, so the client also
-/// needs Read on the Kafka topic.
+/// needs Read on the Kafka topic. It becomes the topic's `seaweedmq.owner`, and publishing stops if it loses these permissions.
 struct PublishingTargets {
     private static let setting = TopicConfigs.seaweedmqTopic.name
 
@@ -26,11 +27,35 @@ struct PublishingTargets {
             guard access.allows(.read, on: .topic, topic) else {
                 return "Topic authorization failed: \(Self.setting) needs Read on topic \(topic)"
             }
-            let resource = "/seaweedmq/\(target.namespace)/\(target.name)"
+            let resource = target.publishingResource
             if access.hasOnCluster(.alterConfigs) || access.allows(.write, on: .topic, resource) { continue }
             return
                 "Topic authorization failed: this \(Self.setting) needs Write on the topic resource \(resource), or AlterConfigs on the cluster"
         }
         return nil
+    }
+
+    /// Names the client in a change of a topic. Setting the same target again makes it the owner, unless it could not have chosen that.
+    func attributed(_ alteration: ConfigAlteration) -> ConfigAlteration {
+        guard case .topic(let topic) = alteration.resource else { return alteration }
+        var result = alteration
+        result.client = access.asDeadLetterOwner
+        guard !alteration.replacesAll, let value = alteration.operations.first(where: { $0.name == Self.setting })?.value,
+            let target = NamespacedName(setting: value)
+        else { return result }
+        let mayWrite = access.hasOnCluster(.alterConfigs) || access.shows(.topic, target.publishingResource, for: .write)
+        result.takesOverPublishing = mayWrite && access.shows(.topic, topic, for: .read)
+        return result
+    }
+
+    /// A new topic's settings, with the client as the owner. A restore, which needs Alter on the cluster, keeps the former owner.
+    func attributed(_ configs: [ConfigUpdate]) -> [ConfigUpdate] {
+        let name = TopicConfigs.seaweedmqOwner.name
+        let others = configs.filter { $0.name != name }
+        guard access.metadata.featureLevel >= FeatureLevel.publishingPositions,
+            let value = configs.first(where: { $0.name == Self.setting })?.value, NamespacedName(setting: value) != nil
+        else { return others }
+        if others.count < configs.count, access.hasOnCluster(.alter) { return configs }
+        return access.asDeadLetterOwner.map { others + [ConfigUpdate(name: name, value: $0.description)] } ?? others
     }
 }

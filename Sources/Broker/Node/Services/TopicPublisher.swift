@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import KafkaProtocol
 import NIOCore
@@ -18,6 +19,7 @@ final class TopicPublisher: CoreService {
     private let context: CoreContext
     private let features: PartitionFeatures
     private let layouts: RowLayouts
+    private var permissions: PublishingPermissions
     private var partitions: [Partition] = []
     private var streams: [RaftGroupID: PublishedStream] = [:]
     /// When this node began to lead each partition.
@@ -32,6 +34,11 @@ final class TopicPublisher: CoreService {
         self.context = context
         self.features = features
         layouts = RowLayouts(context: context)
+        permissions = PublishingPermissions(context: context)
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if !partitions.isEmpty { permissions.check(partitions) }
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -44,6 +51,7 @@ final class TopicPublisher: CoreService {
     private func beginRound(at now: Instant) {
         nextRound = now + Self.interval
         partitions = context.engine.published
+        permissions.check(partitions)
         for partition in partitions {
             partition.publishing.noteWaiting(at: now)
             if partition.publishing.isActive { updatePosition(of: partition) }
@@ -89,7 +97,8 @@ final class TopicPublisher: CoreService {
     }
 
     private func reportStalls(at now: Instant) {
-        let backlogs = partitions.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
+        let allowed = partitions.filter(permissions.allows)
+        let backlogs = allowed.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
             PublishingStalls.Backlog(
                 group: $0.group, name: "\($0.settings.topicName)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
                 failure: pauses[$0.group]?.reason)
@@ -102,7 +111,7 @@ final class TopicPublisher: CoreService {
 
     private func publish(_ partition: Partition, at now: Instant) {
         let group = partition.group
-        guard partition.publishing.isActive else {
+        guard partition.publishing.isActive, permissions.allows(partition) else {
             ledSince[group] = nil
             return closeStream(group)
         }

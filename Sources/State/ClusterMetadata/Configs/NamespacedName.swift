@@ -28,4 +28,7 @@ package struct NamespacedName: Hashable, Sendable {
         default: false
         }
     }
+
+    /// The topic resource whose ACLs say who may publish to this SeaweedMQ topic.
+    package var publishingResource: String { "/seaweedmq/\(namespace)/\(name)" }
 }

@@ -3,9 +3,24 @@ import Environment
 /// The constraints on a topic's settings for SeaweedMQ.
 enum PublishingSettings {
     static func problem(with configs: [String: String], at level: FeatureLevel) -> ConfigProblem? {
-        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name]
+        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name, TopicConfigs.seaweedmqOwner.name]
         guard level < FeatureLevel.publishingPositions, let name = names.first(where: { configs[$0] != nil }) else { return nil }
         return ConfigProblem("\(name) can be set once every node is upgraded (martlet cluster status)")
+    }
+
+    /// Sets `seaweedmq.owner` in a resource's new settings, if it is a topic. The value that a client sends for it has no effect.
+    static func assignOwner(
+        in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
+    ) {
+        guard case .topic = alteration.resource else { return }
+        let (topic, owner) = (TopicConfigs.seaweedmqTopic, TopicConfigs.seaweedmqOwner.name)
+        if level < FeatureLevel.publishingPositions || topic.value(in: new).isEmpty {
+            new[owner] = nil
+        } else if alteration.takesOverPublishing || topic.value(in: new) != topic.value(in: old) {
+            new[owner] = alteration.client?.description
+        } else {
+            new[owner] = old[owner]
+        }
     }
 
     /// SeaweedMQ cannot read or compact a topic that has both raw values and rows.

@@ -112,6 +112,9 @@ extension TopicConfigs {
     static let seaweedmqFormat = key(
         "seaweedmq.format", .string, "raw", .oneOf(PublishingFormat.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
         "What SeaweedMQ gets of a record: its value, an envelope with all its parts, or the envelope and the columns of its schema.")
+    package static let seaweedmqOwner = key(
+        "seaweedmq.owner", .string, "", .any, broker: nil, isListedOnlyWhenSet: true,
+        "The user whose ACLs apply to publishing. The server sets it to the user who sets seaweedmq.topic.")
     package static let seaweedmqReset = key(
         "seaweedmq.reset", .string, "", .publishingReset, broker: nil, isListedOnlyWhenSet: true,
         "Moves the offsets from which partitions are published to SeaweedMQ. Set and removed by `martlet topics publishing`.")
@@ -137,7 +140,7 @@ extension TopicConfigs {
         minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
         segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
-        deadLetterGroupEnable.definition, seaweedmqFormat.definition, seaweedmqReset.definition,
+        deadLetterGroupEnable.definition, seaweedmqFormat.definition, seaweedmqReset.definition, seaweedmqOwner.definition,
     ]
 
     static let withoutEffect: [Definition] = [
