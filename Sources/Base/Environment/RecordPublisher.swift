@@ -5,6 +5,30 @@ public protocol RecordPublisher: Sendable {
     /// Starts publishing a partition, and creates the target topic if it is missing. A partition has one stream at a time.
     /// - Parameter events: called serially, on any thread.
     func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream
+
+    /// Gives committed offsets to the other system's Kafka gateway, unless a group has committed there later. Call it periodically with all
+    /// commits, because their translation changes as records are published.
+    /// - Parameter done: called on any thread, with the first failure; nil if there was none.
+    func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void)
+}
+
+/// A consumer group's committed offset in a published partition.
+public struct PublishedCommit: Hashable, Sendable {
+    public var group: String
+    /// The name of the target topic.
+    public var topic: String
+    public var partition: Int32
+    public var offset: Int64
+    public var metadata = ""
+    /// Milliseconds since 1970.
+    public var committedAt: Int64 = 0
+
+    /// The namespace of all topics of the gateway.
+    public static let namespace = "kafka"
+
+    public init(group: String, topic: String, partition: Int32, offset: Int64) {
+        (self.group, self.topic, self.partition, self.offset) = (group, topic, partition, offset)
+    }
 }
 
 /// A stream of records to publish. Calls do not block. They may come from any thread, but not concurrently.
@@ -29,6 +53,8 @@ public struct PublishedPartition: Hashable, Sendable {
     public var columns: [PublishedColumn]?
     /// Whether ``generation`` may have other columns. Partition 0 then replaces them.
     public var hasNewColumns = false
+    /// Whether committed offsets are copied to the target. The stream then records where its records are stored.
+    public var mapsOffsets = false
 
     /// `NAMESPACE/NAME`
     public var destination: String { "\(namespace)/\(topic)" }

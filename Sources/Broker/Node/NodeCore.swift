@@ -133,6 +133,7 @@ package final class NodeCore: CoreBody {
                     archive,
                     store.map { OffsetExporter(context, status: archiveStatus, store: $0) },
                     publisher,
+                    context.configuration.publisher.map { CommitPublisher(context, publisher: $0) },
                     recoverySteps,
                     isHome ? RecoveryPointTaker(context, status: archiveStatus) : nil,
                     ArchiveAuditor(context, status: archiveStatus, features: features),

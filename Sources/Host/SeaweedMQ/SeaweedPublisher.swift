@@ -32,6 +32,12 @@ package final class SeaweedPublisher: RecordPublisher {
         }
         return StreamHandle(stream, on: loop)
     }
+
+    package func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void) {
+        loop.flatSubmit { [hub] in hub.value.offsets.copy(commits) }.whenComplete { result in
+            if case .failure(let error) = result { done("\(error)") } else { done(nil) }
+        }
+    }
 }
 
 /// Forwards calls from any thread to the event loop.
@@ -56,6 +62,8 @@ private final class StreamHandle: PublishingStream {
 /// What all streams of a publisher share. Lives on its event loop.
 final class PublisherHub {
     let filer: FilerClient
+    let writer: FilerWriter
+    let offsets: GatewayOffsetFiles
     let clock: any Environment.Clock
     let loop: any EventLoop
     let patience: PublisherTimeouts
@@ -71,6 +79,8 @@ final class PublisherHub {
         (self.clock, self.loop, self.patience) = (clock, loop, patience)
         brokers = BrokerPool(servers, on: loop, patience)
         filer = FilerClient(FilerPool(servers, clock: clock, on: loop, patience), on: loop)
+        writer = FilerWriter(servers, clock: clock, on: loop, patience)
+        offsets = GatewayOffsetFiles(filer, writer, clock: clock, on: loop)
         openings = ConcurrencyLimit(patience.openingsMax, on: loop)
     }
 

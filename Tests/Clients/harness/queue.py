@@ -29,17 +29,20 @@ class SeaweedQueue:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="weed-queue-"))
         self.tls: ssl.SSLContext | None = None
         self.signing_key: str | None = None
-        master, volume, self.filer_port, self.broker_port, self.agent_port = free_pairs(5)
+        master, volume, self.filer_port, self.broker_port, self.agent_port, second = free_pairs(6)
         self.master_port = master
         # The broker listens on all addresses: it has no flag for that.
-        broker = ["-ip=127.0.0.1", f"-port={self.broker_port}", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
+        broker = ["-ip=127.0.0.1", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
         self.commands = {
             "filer": weed_server(self.directory, master, volume, self.filer_port),
-            "broker": [weed(), "mq.broker", *broker],
+            "broker": [weed(), "mq.broker", *broker, f"-port={self.broker_port}"],
+            "second": [weed(), "mq.broker", *broker, f"-port={second}"],
             "agent": [weed(), "mq.agent", "-ip=127.0.0.1", f"-port={self.agent_port}", f"-broker={self.broker}"],
         }
         self.master = f"127.0.0.1:{master}"
         self.processes: dict[str, subprocess.Popen] = {}
+        self.ports = {"broker": self.broker_port, "agent": self.agent_port, "second": second}
+        self.second_broker = f"127.0.0.1:{second}"
 
     @property
     def broker(self) -> str:
@@ -68,9 +71,17 @@ class SeaweedQueue:
         with (self.directory / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(self.commands[name], cwd=self.directory, stdout=log, stderr=log)
         end = time.monotonic() + 90
-        while not (self._filer_answers() if name == "filer" else self._listens(self.broker_port if name == "broker" else self.agent_port)):
+        while not (self._filer_answers() if name == "filer" else self._listens(self.ports[name])):
             assert self.processes[name].poll() is None and time.monotonic() < end, self.log(name)[-2000:]
             time.sleep(0.1)
+
+    def start_kafka_gateway(self, registry_url: str) -> str:
+        """Starts SeaweedFS's own Kafka gateway, and returns its address. It advertises port 9093 whichever port it listens on."""
+        self.ports["gateway"] = 9093
+        options = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-port=9093", f"-master={self.master}", f"-schema-registry-url={registry_url}"]
+        self.commands["gateway"] = [weed(), "mq.kafka.gateway", *options]
+        self.start_one("gateway")
+        return "127.0.0.1:9093"
 
     def log(self, name: str) -> str:
         return (self.directory / f"{name}.log").read_text(errors="replace")
@@ -111,6 +122,16 @@ class SeaweedQueue:
         status, content = self._get(f"/topics/{namespace}/{topic}/topic.conf")
         fields = json.loads(content)["messageRecordType"]["fields"] if status == 200 else []
         return {column["name"]: column["type"]["scalarType"] for column in fields}
+
+    def assignments(self, namespace: str, topic: str) -> list[dict]:
+        """The partitions of a topic, with their brokers."""
+        status, content = self._get(f"/topics/{namespace}/{topic}/topic.conf")
+        return json.loads(content)["brokerPartitionAssignments"] if status == 200 else []
+
+    def gateway_offset(self, group: str, topic: str, partition: int) -> int | None:
+        """The committed offset in the Kafka gateway's file."""
+        status, content = self._get(f"/topics/kafka/.meta/consumer_offsets/{group}/{topic}/{partition}/offset")
+        return json.loads(content)["value"] if status == 200 else None
 
     def subscribe(self, namespace: str, topic: str, count: int) -> list[tuple[bytes, bytes, int]]:
         """Key, value and milliseconds of the first records that SeaweedMQ's own subscriber reads, which runs in `weed mq.agent`.

@@ -62,6 +62,7 @@ extension PartitionSettings {
             },
             place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
         (publishingFormat, publishingReset) = (settings.publishingFormat, settings.publishingReset)
+        published?.mapsOffsets = TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs)
         if let mirror = image.mirrors[topic.id] { (isLinked, copyEpochMin) = (true, mirror.epochMin) }
         if let mirror = image.mirrors[topic.id], mirror.phase.followsSource || mirror.phase.isPromoted {
             mirroredSince = mirror.mirroredSince

@@ -14,4 +14,12 @@ struct BrokerMeters {
         reconnections = Counter(label: "martlet_seaweedmq_reconnections_total", dimensions: dimensions)
         errors = Counter(label: "martlet_seaweedmq_broker_errors_total", dimensions: dimensions)
     }
+
+    /// For a connection to a filer's gRPC port, which counts nothing here.
+    init() {
+        connections = Meter(label: "", dimensions: [], handler: NOOPMetricsHandler.instance)
+        streams = connections
+        reconnections = Counter(label: "", dimensions: [], handler: NOOPMetricsHandler.instance)
+        errors = reconnections
+    }
 }

@@ -32,10 +32,10 @@ final class Call: ChannelInboundHandler {
     private var release: (() -> Void)?
 
     /// - Parameters:
-    ///   - method: a method of the service `SeaweedMessaging`.
+    ///   - method: a method of the service `SeaweedMessaging`, or the whole path of another service's method.
     ///   - release: called once, when the call ends.
     init(_ method: String, scheme: String, authority: String, notify: @escaping (Event) -> Void, release: @escaping () -> Void) {
-        path = "/messaging_pb.SeaweedMessaging/\(method)"
+        path = method.hasPrefix("/") ? method : "/messaging_pb.SeaweedMessaging/\(method)"
         self.scheme = scheme
         self.authority = authority
         (self.notify, self.release) = (notify, release)

@@ -75,6 +75,9 @@ final class FilerClient {
     /// Whether there is a file.
     func has(_ path: String) -> EventLoopFuture<Bool> { get(Self.escaped(path), range: 0..<1).map { $0 != nil } }
 
+    /// A small file; nil if it does not exist.
+    func content(of path: String) -> EventLoopFuture<ByteBuffer?> { get(Self.escaped(path), HTTPHeaders()) }
+
     private func get(_ target: String, range: Range<Int64>) -> EventLoopFuture<ByteBuffer?> {
         get(target, ["range": "bytes=\(range.lowerBound)-\(range.upperBound - 1)"])
     }

@@ -25,6 +25,8 @@ final class PartitionStream {
     private var greeted: EventLoopPromise<Void>?
     private var records = SentRecords()
     private var reported: (taken: Int64?, stored: Int64?)
+    /// The stored records before this offset are in the filer's ``MQOffsetMap``.
+    private var mappedBefore: Int64?
     private var timer: Scheduled<Void>?
     private var topicCheck: Scheduled<Void>?
     /// The error of the last filer poll; nil if it succeeded.
@@ -53,6 +55,8 @@ final class PartitionStream {
         hub.whenFree(identity).flatMap {
             own.value.search.run()
         }.flatMap { place in
+            own.value.openMap(of: place).map { place }
+        }.flatMap { (place: PublishTarget) in
             own.value.hub.openings.run { own.value.greet(place) }.flatMap { () -> EventLoopFuture<[MQListing.Entry]> in
                 let hub = own.value.hub
                 // Existing files are not from this stream, whatever their record numbers.
@@ -66,6 +70,12 @@ final class PartitionStream {
             case .failure(let error): self.fail("\(error)")
             }
         }
+    }
+
+    private func openMap(of place: PublishTarget) -> EventLoopFuture<Void> {
+        guard partition.mapsOffsets, isOpening else { return hub.loop.makeSucceededVoidFuture() }
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        return hub.offsets.openMap(of: partition, generation: place.partition.unixTimeNs).map { own.value.records.map = $0 }
     }
 
     /// Opens the stream to the partition's leader. The leader's first response means that it has loaded the partition.
@@ -143,7 +153,7 @@ final class PartitionStream {
             state = .opening(waiting: waiting)
         case .open(var publication):
             if records.isAllTaken { progress.taken = hub.clock.now }
-            if records.isAllStored { progress.stored = hub.clock.now }
+            if isSettled { progress.stored = hub.clock.now }
             let now = hub.clock.wallTime
             var messages = ByteBuffer()
             messages.reserveCapacity(new.reduce(0) { $0 + 64 + ($1.key?.readableBytes ?? 0) + ($1.value?.readableBytes ?? 0) })
@@ -177,6 +187,18 @@ final class PartitionStream {
 
     // MARK: - Progress
 
+    /// Records count as stored only when they are mapped. Otherwise the next stream would start past them, and they never would be.
+    private var storedBefore: Int64? { records.map == nil ? records.storedBefore : mappedBefore }
+
+    private var isSettled: Bool { records.isAllStored && storedBefore == records.storedBefore }
+
+    private func saveMap() -> EventLoopFuture<Void> {
+        let end = records.storedBefore
+        guard case .open = state, let map = records.map, end != mappedBefore else { return hub.loop.makeSucceededVoidFuture() }
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        return hub.offsets.save(map, of: partition).map { own.value.mappedBefore = end }
+    }
+
     private func emitProgress() {
         guard case .open = state else { return }
         if let taken = records.takenBefore, taken != reported.taken {
@@ -184,7 +206,7 @@ final class PartitionStream {
             progress.taken = hub.clock.now
             events(.taken(before: taken))
         }
-        if let stored = records.storedBefore, stored != reported.stored {
+        if let stored = storedBefore, stored != reported.stored {
             reported.stored = stored
             progress.stored = hub.clock.now
             events(.stored(before: stored))
@@ -192,7 +214,7 @@ final class PartitionStream {
     }
 
     private func schedule() {
-        guard timer == nil, case .open = state, !records.isAllStored else { return }
+        guard timer == nil, case .open = state, !isSettled else { return }
         timer = hub.loop.assumeIsolated().scheduleTask(in: hub.patience.looking) { self.look() }
     }
 
@@ -210,6 +232,7 @@ final class PartitionStream {
         let own = NIOLoopBound(self, eventLoop: hub.loop)
         let directory = publication.place.directory
         hub.filer.list(directory, after: publication.mark.listAfter).flatMap { files in own.value.read(files) }
+            .flatMap { own.value.saveMap() }
             .assumeIsolated().whenComplete { result in
                 // The next poll retries. If the filer keeps failing, the `storing` timeout ends the stream.
                 if case .failure(let error) = result { self.filerFailure = "\(error)" } else { self.filerFailure = nil }

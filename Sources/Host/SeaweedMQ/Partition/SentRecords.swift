@@ -21,6 +21,9 @@ struct SentRecords {
     private(set) var takenBefore: Int64?
     private(set) var storedBefore: Int64?
 
+    /// Gets the stored records; nil unless committed offsets are copied.
+    var map: MQOffsetMap?
+
     var isAllTaken: Bool { sent.isEmpty }
     var isAllStored: Bool { sent.isEmpty && taken.isEmpty }
 
@@ -62,6 +65,7 @@ struct SentRecords {
             left -= count
             earlyTimes.removeFirst(min(Int(count), earlyTimes.count))
             storedBefore = first.offset + count
+            map?.add(offset: first.offset, number: first.number, count: count)
             if count == first.count {
                 taken.removeFirst()
             } else {

@@ -13,6 +13,8 @@ final class PublishedHistory: Sendable {
 
     private struct State {
         var topics: [PublishedPartition: Topic] = [:]
+        var commits: [PublishedCommit] = []
+        var commitFailure: String?
         var random: SeededRandom
     }
 
@@ -30,6 +32,19 @@ final class PublishedHistory: Sendable {
     func losses(of partition: PublishedPartition) -> Int { state.withLock { $0.topics[partition]?.losses ?? 0 } }
 
     func generation(of partition: PublishedPartition) -> Int64 { state.withLock { $0.topics[partition]?.generation ?? 1 } }
+
+    /// The committed offsets of the last successful copy.
+    var commits: [PublishedCommit] { state.withLock { $0.commits } }
+
+    /// - Parameter failure: nil lets them succeed again.
+    func failCopies(with failure: String?) { state.withLock { $0.commitFailure = failure } }
+
+    func copy(_ commits: [PublishedCommit]) -> String? {
+        state.withLock { state in
+            if state.commitFailure == nil { state.commits = commits }
+            return state.commitFailure
+        }
+    }
 
     /// Replaces the partition with an empty one. Its streams break with their next record.
     func recreate(_ partition: PublishedPartition) {
@@ -76,6 +91,10 @@ struct SimulatedPublisher: RecordPublisher {
         )
         events(.opened(generation: history.generation(of: partition), isEmpty: history.stored(of: partition).isEmpty))
         return Stream(partition, history, lane, events)
+    }
+
+    func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void) {
+        lane.run { [history] in done(history.copy(commits)) }
     }
 
     private final class Stream: PublishingStream {

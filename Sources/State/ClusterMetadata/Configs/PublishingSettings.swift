@@ -3,7 +3,13 @@ import Environment
 /// The constraints on a topic's settings for SeaweedMQ.
 enum PublishingSettings {
     static func problem(with configs: [String: String], at level: FeatureLevel) -> ConfigProblem? {
-        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name, TopicConfigs.seaweedmqOwner.name]
+        let offsets = TopicConfigs.seaweedmqOffsetsEnable
+        if offsets.value(in: configs), let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
+            target.namespace != PublishedCommit.namespace
+        {
+            return ConfigProblem("\(offsets.name) needs the namespace kafka in seaweedmq.topic: SeaweedFS's Kafka gateway serves no other")
+        }
+        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name, TopicConfigs.seaweedmqOwner.name, offsets.name]
         guard level < FeatureLevel.publishingPositions, let name = names.first(where: { configs[$0] != nil }) else { return nil }
         return ConfigProblem("\(name) can be set once every node is upgraded (martlet cluster status)")
     }

@@ -112,6 +112,9 @@ extension TopicConfigs {
     static let seaweedmqFormat = key(
         "seaweedmq.format", .string, "raw", .oneOf(PublishingFormat.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
         "What SeaweedMQ gets of a record: its value, an envelope with all its parts, or the envelope and the columns of its schema.")
+    package static let seaweedmqOffsetsEnable = key(
+        "seaweedmq.offsets.enable", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
+        "Whether the committed offsets of consumer groups are copied to SeaweedFS's Kafka gateway. It needs the namespace kafka.")
     package static let seaweedmqOwner = key(
         "seaweedmq.owner", .string, "", .any, broker: nil, isListedOnlyWhenSet: true,
         "The user whose ACLs apply to publishing. The server sets it to the user who sets seaweedmq.topic.")
@@ -141,6 +144,7 @@ extension TopicConfigs {
         remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
         segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
         deadLetterGroupEnable.definition, seaweedmqFormat.definition, seaweedmqReset.definition, seaweedmqOwner.definition,
+        seaweedmqOffsetsEnable.definition,
     ]
 
     static let withoutEffect: [Definition] = [

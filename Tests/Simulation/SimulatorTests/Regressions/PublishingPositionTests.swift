@@ -2,6 +2,8 @@ import ClusterHealth
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaMessages
+import KafkaProtocol
 import Node
 import Storage
 import Testing
@@ -50,6 +52,31 @@ struct PublishingPositionTests {
         let added = PartitionRecord(group: try #require(cluster.metadata(on: 1)).nextGroup, replicas: [NodeID(1)])
         try cluster.commit(.addPartitions(topic: cluster.world.topics[0].id, [added]))
         try cluster.run(until: "partition 0 has the new count") { cluster.replica(on: 1)?.settings.published?.partitionCount == 2 }
+    }
+
+    @Test func committedOffsetsAreCopiedOnRequestAndALastingFailureIsAProblem() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { ($0.traffic.isArchived, $0.limits.seaweedmq.stallMax) = (true, .seconds(1)) }
+        cluster.world.queue.isCalm = true
+        try cluster.createPartition(on: [1], configs: ["seaweedmq.topic": "kafka/a"])
+        let history = try #require(cluster.world.published)
+        var commit = OffsetCommitRequest()
+        (commit.groupId, commit.generationIdOrMemberEpoch) = ("g", -1)
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 2 }]) }]
+        try cluster.run(for: .seconds(2))
+        let (link, pending) = (try cluster.connect(to: 1), ScriptedCluster.Pending<OffsetCommitResponse>())
+        link.ask(commit, 2...2, as: "test", cluster.world) { response, _ in pending.result = response }
+        link.flush(cluster.world)
+        try cluster.run(until: "the offset is committed") { pending.result?.topics.first?.partitions.first?.errorCode == ErrorCode.none }
+        try cluster.run(for: .seconds(3))
+        #expect(history.commits.isEmpty)
+
+        history.failCopies(with: "no filer")
+        try cluster.configurePublishing("seaweedmq.offsets.enable", "true")
+        func isReported() -> Bool { cluster.node(1)?.problems.all.contains { $0.text.hasSuffix("to SeaweedMQ: no filer") } == true }
+        try cluster.run(until: "the failure is reported", isReported)
+        history.failCopies(with: nil)
+        try cluster.run(until: "the problem is cleared") { !isReported() }
+        #expect(history.commits.map { "\($0.group) \($0.topic)-\($0.partition) \($0.offset)" } == ["g a-0 2"])
     }
 
     @Test func deletedRecordsAreAProblemUntilAReset() throws {

@@ -1,0 +1,102 @@
+"""Publishing continues at another SeaweedMQ broker, and consumer groups continue at SeaweedFS's own Kafka gateway."""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from adapters import Confluent
+from harness.isolation import run_isolated
+from harness.node import Node
+from harness.queue import SeaweedQueue
+from harness.records import Record
+from harness.schemas import REGISTRY, url
+from harness.store import weed
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.sleeps(seconds=60)
+
+
+@pytest.fixture
+def queue() -> Iterator[SeaweedQueue]:
+    queue = SeaweedQueue(flush_seconds=1)
+    queue.start()
+    yield queue
+    queue.end()
+
+
+def test_publishing_continues_at_the_second_broker_when_the_first_is_killed() -> None:
+    weed()
+    run_isolated(__file__, "isolated_failover")
+
+
+def isolated_failover(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
+    node = new_node({"seaweedmq.broker": f"{queue.broker},{queue.second_broker}", "seaweedmq.filer": queue.filer})
+    node.martlet("topics", "create", "orders", "--partitions", "1", "--config", "seaweedmq.topic=kafka/orders")
+    values = [b"%d" % number for number in range(20)]
+
+    def published() -> list[bytes]:
+        """Without the records that were sent twice."""
+        return list(dict.fromkeys(value for records in queue.read("kafka", "orders") for _, value in records))
+
+    def leaders() -> list[str]:
+        return [assignment["leaderBroker"] for assignment in queue.assignments("kafka", "orders")]
+
+    Confluent(node.address).produce("orders", 0, [Record(value) for value in values[:10]])
+    until("the first broker stores records", lambda: published() == values[:10], pause=0.3)
+    queue.start_one("second")
+    assert leaders() == [queue.broker]
+    queue.kill("broker")
+    Confluent(node.address).produce("orders", 0, [Record(value) for value in values[10:]])
+    until("the second broker stores the others", lambda: published() == values, pause=0.3)
+    assert leaders() == [queue.second_broker]
+
+
+def test_a_group_moves_to_seaweedfss_kafka_gateway_without_starting_again() -> None:
+    weed()
+    run_isolated(__file__, "isolated_move")
+
+
+def isolated_move(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
+    node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer, **REGISTRY})
+    create = ["topics", "create", "orders", "--partitions", "1", "--config", "seaweedmq.offsets.enable=true", "--config"]
+    assert "namespace kafka" in " ".join(node.martlet(*create, "seaweedmq.topic=shop/orders", status=1).split())
+    node.martlet(*create, "seaweedmq.topic=kafka/orders")
+    producer = Producer({"bootstrap.servers": node.address, "transactional.id": "shop"})
+    producer.init_transactions(DEADLINE)
+    # The offsets 3 to 6 are two markers and the aborted records, which SeaweedMQ does not get.
+    for values, end in (("abc", producer.commit_transaction), ("xy", producer.abort_transaction), ("defg", producer.commit_transaction)):
+        producer.begin_transaction()
+        for value in values:
+            producer.produce("orders", value, partition=0)
+        assert producer.flush(DEADLINE) == 0
+        end(DEADLINE)
+
+    def commit(group: str, offset: int) -> None:
+        consumer = Consumer({"bootstrap.servers": node.address, "group.id": group})
+        consumer.commit(offsets=[TopicPartition("orders", 0, offset)], asynchronous=False)
+        consumer.close()
+
+    def await_copied(group: str, number: int) -> None:
+        until(f"{group} has the offset {number} there", lambda: queue.gateway_offset(group, "orders", 0) == number, pause=0.3)
+
+    commit("billing", 8)
+    await_copied("billing", 4)
+
+    gateway = queue.start_kafka_gateway(url(node))
+    moved = Consumer({"bootstrap.servers": gateway, "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
+    moved.subscribe(["orders"])
+    read: list[bytes] = []
+    until("the group reads on", lambda: read.extend(found.value() for found in moved.consume(3, 0.3) if not found.error()) or len(read) >= 3)
+    assert read == [b"e", b"f", b"g"]
+    moved.commit(asynchronous=False)
+    moved.close()
+    await_copied("billing", 7)
+
+    # The restarted node offers the group's old commit again, in the same rounds as those of the other group.
+    node.stop()
+    node.start()
+    for offset, number in ((2, 2), (12, 7)):
+        commit("audit", offset)
+        await_copied("audit", number)
+    assert queue.gateway_offset("billing", "orders", 0) == 7
