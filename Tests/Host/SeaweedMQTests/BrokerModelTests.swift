@@ -22,7 +22,9 @@ private struct BrokerModel {
     var written: [String: Record] = [:]
     var onDisk: Set<Int> = []
 
-    mutating func publish(time: Int64, id: Int) -> Int64 {
+    /// - Parameter flushes: whether the record makes the broker flush the others. It then counts the record in their file.
+    mutating func publish(time: Int64, id: Int, flushes: Bool) -> Int64 {
+        if flushes { write(\.buffer, counting: next) }
         lastTime = max(time, lastTime + 1)
         buffer.append(Record(time: lastTime, number: next, id: id))
         next += 1
@@ -34,7 +36,7 @@ private struct BrokerModel {
         write(\.buffer)
     }
 
-    mutating func write(_ keyPath: WritableKeyPath<Self, [Record]>) {
+    mutating func write(_ keyPath: WritableKeyPath<Self, [Record]>, counting following: Int64? = nil) {
         let buffer = self[keyPath: keyPath]
         guard let first = buffer.first, let last = buffer.last else { return }
         let name = RecordTimes.name(first.time)
@@ -45,7 +47,7 @@ private struct BrokerModel {
         file.chunks.append(chunk)
         if first.number > 0 {
             let former = file.attributes["offset_max"].map { $0.reduce(Int64(0)) { $0 << 8 | Int64($1) } } ?? 0
-            file.attributes["offset_max"] = withUnsafeBytes(of: max(former, last.number).bigEndian) { Data($0) }
+            file.attributes["offset_max"] = withUnsafeBytes(of: max(former, following ?? last.number).bigEndian) { Data($0) }
         }
         files[name] = file
         written[chunk.id] = last
@@ -87,7 +89,7 @@ private struct BrokerModel {
         var next = stored
 
         func look() {
-            for chunk in mark.note(broker.list(after: mark.listAfter)) {
+            for chunk in mark.note(broker.list(after: mark.listAfter), lastNumber: records.lastNumber) {
                 var last = MQLogEntry()
                 (last.timeNs, last.offset) = (broker.written[chunk.id]!.time, broker.written[chunk.id]!.number)
                 mark.note(chunk, last: last)
@@ -108,7 +110,7 @@ private struct BrokerModel {
                     let time = times.next(for: timestamps[next], now: now)
                     if time < times.fresh { earlyCount += 1 }
                     records.note(sent: Int64(next), earlyTime: time < times.fresh ? time : nil)
-                    try records.note(taken: broker.publish(time: time, id: next))
+                    try records.note(taken: broker.publish(time: time, id: next, flushes: next % 11 == 10))
                     next += 1
                 }
             }

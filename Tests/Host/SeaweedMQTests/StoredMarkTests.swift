@@ -46,8 +46,19 @@ private let now = WallTime(milliseconds: 1_798_147_775_000)
     #expect(mark.note(former).isEmpty)
     #expect(mark.number == -1)
     #expect(mark.note(try entries([("2026-12-24-21-29-30", 100, 500), ("2026-12-24-21-29-36", 80, 310)])).isEmpty)
-    #expect(mark.number == 310)
+    #expect(mark.number == 309)
     #expect(mark.listAfter == "2026-12-24-21-29-3")
+}
+
+@Test func theRecordThatCausedAFlushIsNotStoredByIt() throws {
+    var mark = StoredMark(first: RecordTimes(now: now, newest: nil, lastStored: nil).fresh, files: [])
+    let files = try entries([("2026-12-24-21-29-36", 163, 8)])
+    #expect(mark.note(files, lastNumber: 9).isEmpty && mark.number == 7)
+    let buffer = try #require(mark.note(files, lastNumber: 8).first)
+    var last = MQLogEntry()
+    (last.timeNs, last.offset) = (mark.first, 7)
+    mark.note(buffer, last: last)
+    #expect(mark.note(files, lastNumber: 8).isEmpty && mark.number == 7)
 }
 
 @Test func theFirstBufferOfATopicIsRead() throws {

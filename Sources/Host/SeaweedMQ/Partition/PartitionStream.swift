@@ -244,7 +244,7 @@ final class PartitionStream {
 
     private func read(_ files: [MQListing.Entry]) -> EventLoopFuture<Void> {
         guard case .open(var publication) = state else { return hub.loop.makeSucceededVoidFuture() }
-        let unread = publication.mark.note(files)
+        let unread = publication.mark.note(files, lastNumber: records.lastNumber)
         state = .open(publication)
         records.note(publication.mark)
         guard !records.isAllStored else { return hub.loop.makeSucceededVoidFuture() }

@@ -15,7 +15,8 @@ struct SentRecords {
     private var taken = CircularBuffer<Run>()
     /// The times of the first records that are not stored yet, as far as they are before ``RecordTimes/fresh``.
     private var earlyTimes = CircularBuffer<Int64>()
-    private var lastNumber: Int64 = -1
+    /// The number of the last acknowledged record.
+    private(set) var lastNumber: Int64 = -1
 
     /// All records before this offset are acknowledged. `storedBefore` is the same for stored records.
     private(set) var takenBefore: Int64?

@@ -4,9 +4,9 @@ import SwiftProtobuf
 /// Finds out how far a stream's records are on disk, from what the filer lists of the partition's directory.
 ///
 /// A broker flushes its buffers in order, every few seconds, and names each file by the buffer's first timestamp. The attribute
-/// `offset_max` is the file's highest record number. Numbers alone prove nothing, because a killed broker reuses some. But a file named by
-/// a timestamp from ``RecordTimes/fresh`` on holds only this stream's records, and all earlier records are on disk too. Of an earlier file,
-/// the last entry is read: whichever stream wrote it, the records up to both its number and its time are on disk.
+/// `offset_max` is the file's highest record number, or the next. Numbers alone prove nothing, because a killed broker reuses some. But a
+/// file named by a timestamp from ``RecordTimes/fresh`` on holds only this stream's records, and all earlier records are on disk too. Of an
+/// earlier file, the last entry is read: whichever stream wrote it, the records up to both its number and its time are on disk.
 struct StoredMark {
     /// All records up to this number are on disk; -1: none.
     private(set) var number: Int64 = -1
@@ -36,14 +36,18 @@ struct StoredMark {
     /// Files up to this name need not be listed. The newest may still grow, so it has to be.
     var listAfter: String { String(newest.dropLast()) }
 
+    /// - Parameter lastNumber: the highest number that the broker has acknowledged.
     /// - Returns: the buffers whose last entry must be read to advance the mark.
-    mutating func note(_ files: [MQListing.Entry]) -> [MQListing.Chunk] {
+    mutating func note(_ files: [MQListing.Entry], lastNumber: Int64 = -1) -> [MQListing.Chunk] {
         var unread: [MQListing.Chunk] = []
         for file in files where Self.isLog(file.name) {
             if file.name >= firstName {
                 newest = max(newest, file.name)
                 if let highest = file.attributes["offset_max"].flatMap({ Self.integer(Array($0)) }) {
-                    number = max(number, highest)
+                    // A record that makes the broker flush is counted in that file, but stays in memory. If more records follow it, a
+                    // later file settles that. Otherwise the buffer must be read.
+                    number = max(number, max(highest, 0) - 1)
+                    if highest == lastNumber { unread += file.chunks.suffix(1).filter { !known.contains($0.id) } }
                     continue
                 }
             }
