@@ -46,8 +46,8 @@ public struct PublishedPartition: Hashable, Sendable {
     public var partition: Int32
     /// The topic's number of partitions.
     public var partitionCount: Int32
-    /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 replaces this
-    /// generation, and no other, if it has too few partitions.
+    /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 extends or
+    /// replaces this generation, and no other, if it has too few partitions.
     public var generation: Int64?
     /// The columns of the target topic; nil if it gets raw values.
     public var columns: [PublishedColumn]?
@@ -115,7 +115,7 @@ public struct PublishedField: Hashable, Sendable {
 
 /// Reports the progress of a stream.
 public enum PublishingEvent: Hashable, Sendable {
-    /// The first event, unless the stream breaks. A target topic gets a new generation when it is recreated or its partition count changes.
+    /// The first event, unless the stream breaks. A target topic gets a new generation when it is recreated or its partitions are replaced.
     /// `isEmpty` says that the target partition has no records on disk.
     case opened(generation: Int64, isEmpty: Bool)
     /// All records before this offset have arrived, and may still be lost.

@@ -48,6 +48,8 @@ def test_a_changed_destination_gets_all_records_and_the_agent_reads_typed_rows()
 def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
     node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer, **REGISTRY})
     node.martlet("topics", "create", "typed", "--partitions", "1", "-c", "seaweedmq.topic=kafka/typed", "-c", "seaweedmq.format=columns")
+    node.martlet("topics", "create", "extended", "--partitions", "1", "-c", "seaweedmq.topic=shop/extended", "-c", "seaweedmq.format=envelope")
+    Confluent(node.address).produce("extended", 0, [Record(b"first", key=b"first")])
     topics = ["grown", "renamed", "deleted"]
 
     def produce(topic: str, partition: int) -> None:
@@ -64,6 +66,11 @@ def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) ->
     for topic in topics:
         until(f"{topic} is published", lambda topic=topic: positions(node, topic) == [(10, 0), (10, 0)], pause=0.3)
 
+    until("extended is published", lambda: positions(node, "extended") == [(1, 0)], pause=0.3)
+    node.martlet("topics", "delete-records", "extended", "--all", "--execute")
+    node.martlet("topics", "alter", "extended", "--partitions", "2")
+    for partition in (0, 1):
+        Confluent(node.address).produce("extended", partition, [Record(b"later", key=b"later %d" % partition)])
     node.martlet("topics", "alter", "grown", "--partitions", "3")
     produce("grown", 2)
     node.martlet("topics", "alter", "renamed", "--config", "seaweedmq.topic=kafka/other")
@@ -72,6 +79,10 @@ def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) ->
     await_published("grown", 3)
     await_published("other", 2)
     await_published("deleted", 2)
+
+    until("the added partition is published", lambda: positions(node, "extended") == [(2, 0), (1, 0)], pause=0.3)
+    assert [[key for key, _ in found] for found in queue.read("shop", "extended")] == [[b"first", b"later 0"], [b"later 1"]]
+    assert {key for key, _, _ in queue.subscribe("shop", "extended", 3)} == {b"first", b"later 0", b"later 1"}
 
 
 def check_typed_rows(node: Node, queue: SeaweedQueue) -> None:

@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import SwiftProtobuf
 import Testing
 
 @testable import SeaweedMQ
@@ -9,10 +10,13 @@ private struct Listener {
     let stream: any PublishingStream
     private var events: AsyncStream<PublishingEvent>.Iterator
 
-    init(_ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, topic: String = "b", generation: Int64? = nil) {
+    init(
+        _ publisher: SeaweedPublisher, _ partition: Int32 = 0, of count: Int32 = 2, namespace: String = "a", topic: String = "b",
+        generation: Int64? = nil
+    ) {
         let (events, reported) = AsyncStream.makeStream(of: PublishingEvent.self)
         self.events = events.makeAsyncIterator()
-        var partition = PublishedPartition(namespace: "a", topic: topic, partition: partition, partitionCount: count)
+        var partition = PublishedPartition(namespace: namespace, topic: topic, partition: partition, partitionCount: count)
         partition.generation = generation
         stream = publisher.open(partition) { event in
             reported.yield(event)
@@ -108,11 +112,25 @@ private struct Listener {
     let (publisher, old) = (seaweed.publisher(), seaweed.disk.withLock { $0.generation })
     var stranger = Listener(publisher, 0, generation: old - 1)
     #expect(await stranger.reason()?.contains("a.b has 1 partitions, not 2") == true)
-    var added = Listener(publisher, 1)
-    var first = Listener(publisher, 0, generation: old)
+    var added = Listener(publisher, 1, namespace: "kafka")
+    var first = Listener(publisher, 0, namespace: "kafka", generation: old)
     #expect(await first.first() == .opened(generation: old + 1, isEmpty: true))
     #expect(await added.first() == .opened(generation: old + 1, isEmpty: true))
     #expect(seaweed.disk.withLock { $0.makings } == 1)
+}
+
+@Test func addedPartitionsFollowTheExistingOnesWhichStayAsTheyAre() throws {
+    func file(_ bounds: [Int]) -> String {
+        let partitions = zip(bounds, bounds.dropFirst()).map { start, stop in
+            #"{"leaderBroker":"b:1","partition":{"ringSize":2520,"rangeStart":\#(start),"rangeStop":\#(stop),"unixTimeNs":"17"}}"#
+        }
+        return #"{"retention":null,"brokerPartitionAssignments":[\#(partitions.joined(separator: ","))]}"#
+    }
+    let two = ByteBuffer(string: file([0, 1260, 2520]))
+    let four = try #require(try AddedPartitions.configuration(two, extendedTo: 4))
+    #expect(try Google_Protobuf_Struct(jsonUTF8Bytes: four) == Google_Protobuf_Struct(jsonString: file([0, 1260, 2520, 2521, 2522])))
+    #expect(try AddedPartitions.configuration(two, extendedTo: 2) == nil)
+    #expect(throws: CallFailure.self) { try AddedPartitions.configuration(ByteBuffer(string: "{}"), extendedTo: 2) }
 }
 
 @Test(arguments: [false, true])

@@ -67,7 +67,7 @@ final class TopicPublisher: CoreService {
     private func updatePosition(of partition: Partition) {
         let (group, publishing) = (partition.group, partition.publishing)
         if let stream = streams[group], stream.target.partitionCount != partition.target?.partitionCount {
-            // Partition 0 is about to replace the target's partitions. The streams of all nodes must end before that.
+            // Partition 0 may be about to replace the target's partitions. The streams of all nodes must end before that.
             ledSince[group] = nil
             closeStream(group)
         }

@@ -56,10 +56,16 @@ struct TopicSearch {
                 // The broker may have lost its filer or the other brokers, so the next attempt prefers another.
                 .always { if case .failure = $0 { own.value.hub.brokers.avoid(broker.value.address) } }
                 .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
-        }.flatMap { answer in
+        }.flatMapThrowing { (answer: MQAssignments?) -> PublishTarget? in
+            guard let answer else { return nil }
+            return try own.value.place(answer, until: end)
+        }.flatMap { (place: PublishTarget?) -> EventLoopFuture<PublishTarget?> in
+            guard let place else { return own.value.loop.makeSucceededFuture(nil) }
+            return AddedPartitions.isKnownToLeader(place, own.value.hub).map { $0 ? place : nil }
+        }.flatMap { (place: PublishTarget?) -> EventLoopFuture<PublishTarget> in
             let search = own.value
+            if let place { return search.loop.makeSucceededFuture(place) }
             do throws(CallFailure) {
-                if let answer, let place = try search.place(answer, until: end) { return search.loop.makeSucceededFuture(place) }
                 guard search.isWanted() else { throw CallFailure("the stream was closed") }
                 guard search.loop.now < end else { throw CallFailure("SeaweedMQ has no broker for \(search.name)") }
             } catch { return search.loop.makeFailedFuture(error) }
@@ -72,7 +78,10 @@ struct TopicSearch {
         let own = NIOLoopBound(self, eventLoop: loop)
         let broker = NIOLoopBound(broker, eventLoop: loop)
         return requestCurrentAssignments(broker.value).flatMap { found in
-            own.value.mustChange(found) ? own.value.make(broker.value) : own.value.loop.makeSucceededFuture(found)
+            let search = own.value
+            guard search.mustChange(found) else { return search.loop.makeSucceededFuture(found) }
+            guard search.extends(found) else { return search.make(broker.value) }
+            return AddedPartitions.extend(search.topic, to: Int(search.partition.partitionCount), search.hub).map { found }
         }
     }
 
@@ -95,8 +104,13 @@ struct TopicSearch {
         hub.topicChecks.result(for: topic.directory) { hub.filer.has("\(topic.directory)/topic.conf") }
     }
 
-    /// SeaweedMQ cannot add partitions: it replaces them all with a new generation of empty ones. That is safe only for the generation that
-    /// this topic has been published to, because its records are then published again.
+    /// Whether the missing partitions are appended. The Kafka gateway could not read the topic then, so the topics of its namespace get a
+    /// new generation of empty partitions instead, and their records are published again.
+    private func extends(_ found: MQAssignments) -> Bool {
+        found.assignments.count < Int(partition.partitionCount) && partition.namespace != PublishedCommit.namespace && mustChange(found)
+    }
+
+    /// Partitions are added only to the generation that this topic has been published to. Another one has someone else's records.
     private func mustChange(_ found: MQAssignments) -> Bool {
         guard partition.partition == 0, let first = found.assignments.first else { return false }
         let (count, isKnown) = (found.assignments.count, first.partition.unixTimeNs == partition.generation)
@@ -140,6 +154,7 @@ struct TopicSearch {
     private func place(_ response: MQAssignments, until end: NIODeadline) throws(CallFailure) -> PublishTarget? {
         let all = response.assignments
         guard all.count == Int(partition.partitionCount), all.indices.contains(Int(partition.partition)) else {
+            if extends(response) { return nil }
             // The publisher of partition 0 may be about to add the missing partitions.
             if partition.partition != 0, all.count < Int(partition.partitionCount), loop.now < end { return nil }
             throw CallFailure(
