@@ -3,8 +3,9 @@ import CChecksums
 /// Tunes the C library's allocator.
 package enum MemoryTuning {
     static let arenas = ArenaHandles()
-    /// Blocks of this size and more are rare, so they are mapped and unmapped individually.
-    private static let mappedBytesMin = 4 << 20
+    /// Blocks of this size and more are rare, so they are mapped and unmapped individually. Smaller ones are reused, which includes the
+    /// buffers of up to 16 MiB for large records. Mapping those anew costs a fifth of a node's CPU time in page faults.
+    private static let mappedBytesMin = 20 << 20
 
     /// Call once, at the start of the process. The allocator then reuses network buffers of 64 KiB and more instead of returning them to
     /// the kernel each time, which cuts the cost of large frames to a third.
