@@ -428,7 +428,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
-    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
+    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage", "SeaweedMQ",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 
