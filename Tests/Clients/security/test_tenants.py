@@ -83,9 +83,10 @@ def test_a_team_publishes_only_to_its_own_seaweedmq_topics(node):
 
     def await_denial(text: str) -> None:
         def denials() -> list[str]:
-            return re.findall(r"topic (\S+) is not published to SeaweedMQ: User:alice .* lacks (\w+)", node.martlet("cluster", "status", status=None))
+            status = " ".join(node.martlet("cluster", "status", status=None).split())
+            return [" ".join(found) for found in re.findall(r"topic (\S+) is not published to SeaweedMQ: User:alice .*? lacks (\w+)", status)]
 
-        until(f"the denials are '{text}'", lambda: " ".join(" ".join(found) for found in set(denials())) == text, pause=0.3)
+        until(f"the denials are '{text}'", lambda: " ".join(set(denials())) == text, pause=0.3)
 
     with connect(node, "alice") as alice:
         assert alice.create_topic("team.forged", configs={"seaweedmq.topic": "team-a/forged", "seaweedmq.owner": "User:ANONYMOUS"}) == 0
@@ -93,7 +94,7 @@ def test_a_team_publishes_only_to_its_own_seaweedmq_topics(node):
             node.martlet("acls", "add", "alice", "--deny", "read", "--topic", topic)
             await_denial(f"{topic} Read")
             assert alter(alice, 44, topic, target) == 0
-            remedy = re.search(r"`martlet\s+(topics\s+alter\s[^`]+)`", node.martlet("doctor", status=1))
+            remedy = re.search(r"`martlet\s+(topics\s+alter\s[^`]+seaweedmq[^`]+)`", node.martlet("doctor", status=1))
             assert remedy
             node.martlet(*remedy[1].split())
             await_denial("")
