@@ -1,4 +1,5 @@
-# Adds SeaweedFS to the cluster of compose.yaml, as the object store for tiered storage (docs/operate/storage.md):
+# Adds SeaweedFS to the cluster of compose.yaml, with its message queue (docs/operate/seaweedmq.md) and as the object store for
+# tiered storage (docs/operate/storage.md):
 #
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml up --build --wait
 #   docker compose -f docker/compose.yaml -f docker/compose.seaweedfs.yaml exec martlet-1 \
@@ -9,6 +10,8 @@
 x-archive: &archive
   MARTLET_ARCHIVE: s3://records/martlet
   MARTLET_ARCHIVE_ENDPOINT: http://seaweedfs:8333
+  MARTLET_SEAWEEDMQ_BROKER: seaweedfs:17777
+  MARTLET_SEAWEEDMQ_FILER: seaweedfs:8888
   AWS_ACCESS_KEY_ID: ${ARCHIVE_KEY:-martlet}
   AWS_SECRET_ACCESS_KEY: ${ARCHIVE_SECRET:-martlet-secret}
 
@@ -30,7 +33,7 @@ services:
         done &
         # Allow as many volumes as fit on the disk. The default is eight.
         exec weed server -dir=/data -ip=seaweedfs -ip.bind=0.0.0.0 -master.telemetry=false -filer -s3 -s3.config=/tmp/s3.json \
-          -volume.max=0 -master.volumeSizeLimitMB=1024
+          -volume.max=0 -master.volumeSizeLimitMB=1024 -mq.broker
     environment:
       ARCHIVE_KEY: ${ARCHIVE_KEY:-martlet}
       ARCHIVE_SECRET: ${ARCHIVE_SECRET:-martlet-secret}

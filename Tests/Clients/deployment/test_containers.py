@@ -14,7 +14,9 @@ from confluent_kafka.admin import AdminClient
 
 from harness import containers
 from harness.containers import docker, succeeds
+from harness.manual import runnable_blocks
 from harness.node import ROOT
+from harness.roots import run
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=100)
@@ -33,6 +35,12 @@ def scratch() -> Iterator[Path]:
             pytest.skip("no Docker engine can start on this machine")
         containers.build_image(directory, IMAGE)
         yield directory
+
+
+@pytest.fixture(scope="module")
+def certs_image(scratch: Path) -> None:
+    containers.import_debian(scratch)
+    docker("compose", "--env-file", "/dev/null", "--file", ROOT / "docker/compose.yaml", "build", "certs")
 
 
 @contextlib.contextmanager
@@ -62,8 +70,8 @@ def produce(settings: dict[str, str], values: range) -> None:
     assert errors == [None] * len(values)
 
 
+@pytest.mark.usefixtures("certs_image")
 def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(scratch: Path) -> None:
-    containers.import_debian(scratch)
     (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\nMARTLET_FEATURE_LEVEL_MAX=10\n")
     compose = ["compose", "--env-file", str(scratch / "env"), "--file", str(ROOT / "docker/compose.yaml")]
     assert len(re.findall(r'^ {6}MARTLET_FEATURE_LEVEL_MAX: "10"', docker(*compose, "config"), re.MULTILINE)) == 3
@@ -86,7 +94,6 @@ def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(
     with contextlib.ExitStack() as stack:
         stack.callback(docker, *compose, "down", "--volumes", "--timeout", "0")
         stack.callback(lambda: print(docker(*compose, "logs", "--tail", "40")))
-        docker(*compose, "build", "certs")
         docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE)
         docker(*compose, "cp", "martlet-1:/etc/martlet/tls/ca.pem", scratch)
         docker(*compose, "exec", "-T", "martlet-1", "martlet", "topics", "create", "orders", "--partitions", "6")
@@ -111,6 +118,22 @@ def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(
         until("the group commits after the restart", lambda: has_committed(150))
         assert sorted(read) == list(range(150)) and len(assignments) == before
         assert sum(partition.offset for partition in consumer.committed(assignments[-1], DEADLINE)) == 150
+
+
+@pytest.mark.usefixtures("certs_image")
+def test_the_manuals_commands_for_seaweedmq_work_with_compose(scratch: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    containers.import_seaweedfs(scratch, "test")
+    for name, value in {"MARTLET_IMAGE": IMAGE, "SEAWEEDFS_VERSION": "test", "COMPOSE_ENV_FILES": "/dev/null"}.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.chdir(ROOT)
+    commands = "".join(block.commands for block in runnable_blocks((ROOT / "docs/operate/seaweedmq.md").read_text()))
+    compose = ["compose", "--file", "docker/compose.yaml", "--file", "docker/compose.seaweedfs.yaml"]
+    try:
+        printed = run("timeout", 2 * DEADLINE, "bash", "-euxo", "pipefail", "-c", commands)
+    finally:
+        print(docker(*compose, "logs", "--tail", "40"))
+        docker(*compose, "down", "--volumes", "--timeout", "0")
+    assert "0000-2520" in printed, "the directory of the partition's files"
 
 
 def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_and_reachable(scratch: Path) -> None:

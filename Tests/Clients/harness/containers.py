@@ -18,6 +18,7 @@ from unittest import mock
 
 from harness.node import ROOT, binary
 from harness.roots import copy_base_system, run
+from harness.store import weed
 from harness.waiting import DEADLINE, until
 
 PROGRAMS = ROOT / ".build/docker/usr"
@@ -117,3 +118,16 @@ def import_debian(scratch: Path) -> None:
     run("ln", "-sfn", "/etc/ssl/openssl.cnf", scratch / "debian/usr/lib/ssl/openssl.cnf")
     run("sh", "-c", 'tar -C "$0" -c . | docker import - debian:bookworm-slim', scratch / "debian")
     shutil.rmtree(scratch / "debian")
+
+
+def import_seaweedfs(scratch: Path, version: str) -> None:
+    """Stands in for SeaweedFS's image, which has the same program and BusyBox."""
+    programs = scratch / "seaweedfs/bin"
+    programs.mkdir(parents=True)
+    (scratch / "seaweedfs/tmp").mkdir()
+    for program in (weed(), "/bin/busybox"):
+        shutil.copy(program, programs)
+    for name in ("sh", "cat", "sleep", "wget"):
+        (programs / name).symlink_to("busybox")
+    run("sh", "-c", 'tar -C "$0" -c . | docker import - "$1"', scratch / "seaweedfs", f"chrislusf/seaweedfs:{version}")
+    shutil.rmtree(scratch / "seaweedfs")
