@@ -29,12 +29,12 @@ final class CommitPublisher: CoreService {
     func turn(at now: Instant) -> Instant? {
         guard targets?.isEmpty != true, let due = nextRound else { return nil }
         guard now >= due else { return due }
-        let targets = self.targets ?? Self.targets(in: context.gateway.metadata)
-        self.targets = targets
-        let commits = targets.isEmpty ? [] : commits(for: targets)
+        let current = targets ?? Self.findTargets(in: context.gateway.metadata)
+        targets = current
+        let commits = current.isEmpty ? [] : collectCommits(for: current)
         guard !commits.isEmpty else {
             endRound(failure: nil)
-            return targets.isEmpty ? nil : nextRound
+            return current.isEmpty ? nil : nextRound
         }
         nextRound = nil
         _ = context.gateway.runtime.ask { respond in
@@ -52,7 +52,7 @@ final class CommitPublisher: CoreService {
         return NamespacedName(TopicConfigs.seaweedmqTopic.value(in: topic.configs))?.name
     }
 
-    private static func targets(in image: MetadataImage) -> [String: String] {
+    private static func findTargets(in image: MetadataImage) -> [String: String] {
         var targets: [String: String] = [:]
         for topic in image.topics.values { targets[topic.name] = target(of: topic) }
         return targets
@@ -64,7 +64,7 @@ final class CommitPublisher: CoreService {
         return image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
     }
 
-    private func commits(for targets: [String: String]) -> [PublishedCommit] {
+    private func collectCommits(for targets: [String: String]) -> [PublishedCommit] {
         var commits: [PublishedCommit] = []
         for shard in context.gateway.coordinators.all where shard.isLeading {
             for (name, group) in shard.image.groups.inOrder where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {

@@ -5,7 +5,10 @@ extension MQOffsetMap {
     static let runsMax = 1000
 
     /// Whether a map from the filer is safe to compute with.
-    var isValid: Bool { runs.allSatisfy { [$0.offset, $0.number, $0.count].allSatisfy((0..<Int64.max / 2).contains) } }
+    var isValid: Bool {
+        let allowed: Range<Int64> = 0..<Int64.max / 2
+        return runs.allSatisfy { allowed.contains($0.offset) && allowed.contains($0.number) && allowed.contains($0.count) }
+    }
 
     /// Where a consumer must start to get all records from this offset on. If that is not known exactly, it is an earlier number.
     func number(for offset: Int64) -> Int64 {

@@ -46,7 +46,7 @@ enum AddedPartitions {
         var request = MQFetchRequest()
         request.topic = target.topic
         request.partition = target.partition
-        request.startOffset = .max / 2
+        request.startOffset = Int64.max / 2
         return hub.connection(to: target.leader).ask("FetchMessage", request).map { (response: MQFetchResponse) in response.error.isEmpty }
     }
 }

@@ -1,7 +1,7 @@
 import Environment
 
 /// The client that configured a share group's dead letters. Nodes write them only while its ACLs allow it. The group may subscribe to
-/// any topic later, so a check at the time of the change is not enough.
+/// any topic later, so a check at the time of the change is not enough. A topic's `seaweedmq.owner` has the same form.
 package struct DeadLetterOwner: Equatable, Sendable, CustomStringConvertible {
     package var principal: String
     /// For the ACLs that name a host.
@@ -22,10 +22,11 @@ package struct DeadLetterOwner: Equatable, Sendable, CustomStringConvertible {
 
     package var description: String { address.isEmpty ? principal : "\(principal) at \(address)" }
 
-    /// Sets the owner in a resource's new settings, if it is a group.
+    /// Sets the owner in a resource's new settings, if it is a group or a published topic.
     static func assign(
         in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
     ) {
+        PublishingSettings.assignOwner(in: &new, after: alteration, from: old, at: level)
         guard case .group = alteration.resource else { return }
         new[ShareDeliveryConfigs.deadLetterOwner.name] = setting(after: alteration, from: old, to: new, at: level)
     }

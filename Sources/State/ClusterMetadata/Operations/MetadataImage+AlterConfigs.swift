@@ -35,7 +35,6 @@ extension MetadataImage {
             configs[operation.name] = try table.value(after: operation, limits)
         }
         DeadLetterOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
-        PublishingSettings.assignOwner(in: &configs, after: alteration, from: table.current, at: featureLevel)
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
