@@ -31,7 +31,9 @@ final class CommitPublisher: CoreService {
         guard now >= due else { return due }
         let current = targets ?? Self.findTargets(in: context.gateway.metadata)
         targets = current
-        let commits = current.isEmpty ? [] : collectCommits(for: current)
+        let permissions = PublishingPermissions(context: context)
+        let allowed = current.filter { permissions.problem(of: $0.key) == nil }
+        let commits = allowed.isEmpty ? [] : collectCommits(for: allowed)
         guard !commits.isEmpty else {
             endRound(failure: nil)
             return current.isEmpty ? nil : nextRound

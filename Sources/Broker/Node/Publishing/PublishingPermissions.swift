@@ -21,7 +21,8 @@ struct PublishingPermissions {
         context.problems.set("denied publishing on core \(context.index)", problems.first { led.contains($0.0) }?.1)
     }
 
-    private func problem(of topic: String) -> NodeProblem? {
+    /// Checks one topic against the newest ACLs; nil if it may be published.
+    func problem(of topic: String) -> NodeProblem? {
         guard let configs = context.gateway.metadata.topics[topic]?.configs,
             let owner = DeadLetterOwner(TopicConfigs.seaweedmqOwner.value(in: configs)),
             let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),

@@ -1,3 +1,4 @@
+import Authorization
 import ClusterHealth
 import ClusterMetadata
 import Environment
@@ -59,14 +60,8 @@ struct PublishingPositionTests {
         cluster.world.queue.isCalm = true
         try cluster.createPartition(on: [1], configs: ["seaweedmq.topic": "kafka/a"])
         let history = try #require(cluster.world.published)
-        var commit = OffsetCommitRequest()
-        (commit.groupId, commit.generationIdOrMemberEpoch) = ("g", -1)
-        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 2 }]) }]
         try cluster.run(for: .seconds(2))
-        let (link, pending) = (try cluster.connect(to: 1), ScriptedCluster.Pending<OffsetCommitResponse>())
-        link.ask(commit, 2...2, as: "test", cluster.world) { response, _ in pending.result = response }
-        link.flush(cluster.world)
-        try cluster.run(until: "the offset is committed") { pending.result?.topics.first?.partitions.first?.errorCode == ErrorCode.none }
+        try cluster.commitOffset(2)
         try cluster.run(for: .seconds(3))
         #expect(history.commits.isEmpty)
 
@@ -77,6 +72,35 @@ struct PublishingPositionTests {
         history.failCopies(with: nil)
         try cluster.run(until: "the problem is cleared") { !isReported() }
         #expect(history.commits.map { "\($0.group) \($0.topic)-\($0.partition) \($0.offset)" } == ["g a-0 2"])
+    }
+
+    @Test func recordsAndOffsetsStopWhileTheOwnerLacksAPermission() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { ($0.traffic.isArchived, $0.traffic.guests) = (true, 1) }
+        cluster.world.queue.isCalm = true
+        let history = try #require(cluster.world.published)
+        let read = AccessRule(.allow, .read, on: ResourcePattern(.topic, cluster.world.topics[0].name), to: "User:guest")
+        let write = AccessRule(.allow, .write, on: ResourcePattern(.topic, "/seaweedmq/kafka/a"), to: "User:guest")
+        try cluster.commit(.addRules([read, write]))
+        let configs = ["seaweedmq.topic": "kafka/a", "seaweedmq.offsets.enable": "true", "seaweedmq.owner": "User:guest"]
+        try cluster.createPartition(on: [1], configs: configs)
+        try cluster.appendSingles(1)
+        try cluster.awaitPublished([0], in: "a")
+
+        for (rule, offset) in [(read, Int64(1)), (write, 2)] {
+            try cluster.commit(.removeRules([rule]))
+            try cluster.appendSingles(1)
+            try cluster.commitOffset(offset)
+            // Longer than a new stream waits.
+            try cluster.run(for: .seconds(8))
+            #expect(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts.sent == offset)
+            #expect(history.stored(of: .named("a")) == Array(0..<offset))
+            #expect(history.commits.allSatisfy { $0.offset < offset })
+            #expect(cluster.node(1)?.problems.all.contains { $0.kind == .publishingStalled } == true)
+
+            try cluster.commit(.addRules([rule]))
+            try cluster.awaitPublished(Array(0...offset), in: "a")
+            try cluster.run(until: "the offset is copied") { history.commits.first?.offset == offset }
+        }
     }
 
     @Test func deletedRecordsAreAProblemUntilAReset() throws {
@@ -108,6 +132,16 @@ extension ScriptedCluster {
 
     fileprivate func appendSingles(_ count: Int) throws {
         for _ in 0..<count { _ = try append(.record(), on: 1).get() }
+    }
+
+    fileprivate func commitOffset(_ offset: Int64) throws {
+        var commit = OffsetCommitRequest()
+        (commit.groupId, commit.generationIdOrMemberEpoch) = ("g", -1)
+        commit.topics = [.with { ($0.name, $0.partitions) = (world.topics[0].name, [.with { $0.committedOffset = offset }]) }]
+        let (link, pending) = (try connect(to: 1), Pending<OffsetCommitResponse>())
+        link.ask(commit, 2...2, as: "test", world) { response, _ in pending.result = response }
+        link.flush(world)
+        try run(until: "the offset is committed") { pending.result?.topics.first?.partitions.first?.errorCode == ErrorCode.none }
     }
 
     fileprivate func configurePublishing(_ name: String, _ value: String) throws {
