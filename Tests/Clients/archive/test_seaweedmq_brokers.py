@@ -25,40 +25,18 @@ def queue() -> Iterator[SeaweedQueue]:
     queue.end()
 
 
-def test_publishing_continues_at_the_second_broker_when_the_first_is_killed() -> None:
+def test_a_group_moves_to_seaweedfss_kafka_gateway_and_publishing_survives_a_killed_broker() -> None:
     weed()
-    run_isolated(__file__, "isolated_failover")
+    run_isolated(__file__, "isolated_brokers")
 
 
-def isolated_failover(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
-    node = new_node({"seaweedmq.broker": f"{queue.broker},{queue.second_broker}", "seaweedmq.filer": queue.filer})
-    node.martlet("topics", "create", "orders", "--partitions", "1", "--config", "seaweedmq.topic=kafka/orders")
-    values = [b"%d" % number for number in range(20)]
-
-    def published() -> list[bytes]:
-        """Without the records that were sent twice."""
-        return list(dict.fromkeys(value for records in queue.read("kafka", "orders") for _, value in records))
-
-    def leaders() -> list[str]:
-        return [assignment["leaderBroker"] for assignment in queue.assignments("kafka", "orders")]
-
-    Confluent(node.address).produce("orders", 0, [Record(value) for value in values[:10]])
-    until("the first broker stores records", lambda: published() == values[:10], pause=0.3)
-    queue.start_one("second")
-    assert leaders() == [queue.broker]
-    queue.kill("broker")
-    Confluent(node.address).produce("orders", 0, [Record(value) for value in values[10:]])
-    until("the second broker stores the others", lambda: published() == values, pause=0.3)
-    assert leaders() == [queue.second_broker]
+def isolated_brokers(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
+    node = new_node({"seaweedmq.broker": f"{queue.broker},{queue.second_broker}", "seaweedmq.filer": queue.filer, **REGISTRY})
+    check_move(node, queue)
+    check_failover(node, queue)
 
 
-def test_a_group_moves_to_seaweedfss_kafka_gateway_without_starting_again() -> None:
-    weed()
-    run_isolated(__file__, "isolated_move")
-
-
-def isolated_move(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
-    node = new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": queue.filer, **REGISTRY})
+def check_move(node: Node, queue: SeaweedQueue) -> None:
     create = ["topics", "create", "orders", "--partitions", "1", "--config", "seaweedmq.offsets.enable=true", "--config"]
     assert "namespace kafka" in " ".join(node.martlet(*create, "seaweedmq.topic=shop/orders", status=1).split())
     node.martlet(*create, "seaweedmq.topic=kafka/orders")
@@ -92,11 +70,33 @@ def isolated_move(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
     moved.commit(asynchronous=False)
     moved.close()
     await_copied("billing", 7)
+    queue.kill("gateway")
 
     # The restarted node offers the group's old commit again, in the same rounds as those of the other group.
     node.stop()
     node.start()
-    for offset, number in ((2, 2), (12, 7)):
+    for offset, number in ((2, 2), (11, 7)):
         commit("audit", offset)
         await_copied("audit", number)
     assert queue.gateway_offset("billing", "orders", 0) == 7
+
+
+def check_failover(node: Node, queue: SeaweedQueue) -> None:
+    def publish(value: bytes) -> None:
+        Confluent(node.address).produce("orders", 0, [Record(value)])
+        until(f"{value!r} is stored", lambda: value in published(), pause=0.3)
+
+    def published() -> list[bytes]:
+        """Without the records that were sent twice."""
+        return list(dict.fromkeys(value for records in queue.read("kafka", "orders") for _, value in records))
+
+    def leaders() -> list[str]:
+        return [assignment["leaderBroker"] for assignment in queue.assignments("kafka", "orders")]
+
+    publish(b"before")
+    queue.start_one("second")
+    assert leaders() == [queue.broker]
+    queue.kill("broker")
+    publish(b"after")
+    assert published() == b"a b c d e f g before after".split()
+    assert leaders() == [queue.second_broker]
