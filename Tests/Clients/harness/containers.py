@@ -122,12 +122,12 @@ def import_debian(scratch: Path) -> None:
 
 def import_seaweedfs(scratch: Path, version: str) -> None:
     """Stands in for SeaweedFS's image, which has the same program and BusyBox."""
-    programs = scratch / "seaweedfs/bin"
-    programs.mkdir(parents=True)
-    (scratch / "seaweedfs/tmp").mkdir()
-    for program in (weed(), "/bin/busybox"):
-        shutil.copy(program, programs)
-    for name in ("sh", "cat", "sleep", "wget"):
-        (programs / name).symlink_to("busybox")
-    run("sh", "-c", 'tar -C "$0" -c . | docker import - "$1"', scratch / "seaweedfs", f"chrislusf/seaweedfs:{version}")
-    shutil.rmtree(scratch / "seaweedfs")
+    root = scratch / "seaweedfs"
+    (root / "tmp").mkdir(parents=True)
+    files = {"bin/weed": Path(weed())} | {f"bin/{name}": Path("/bin/busybox") for name in ("sh", "cat", "sleep", "wget")}
+    # This build of the program needs no library, but the system's loader.
+    files |= {str(loader.relative_to("/")): loader for loader in Path("/").glob("lib*/ld-linux*")}
+    for name, source in files.items():
+        (root / name).parent.mkdir(exist_ok=True)
+        (root / name).symlink_to(source)
+    run("sh", "-c", 'tar -C "$0" --dereference -c . | docker import - "$1"', root, f"chrislusf/seaweedfs:{version}")
