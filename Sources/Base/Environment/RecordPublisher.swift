@@ -5,6 +5,30 @@ public protocol RecordPublisher: Sendable {
     /// Starts publishing a partition, and creates the target topic if it is missing. A partition has one stream at a time.
     /// - Parameter events: called serially, on any thread.
     func open(_ partition: PublishedPartition, events: @escaping @Sendable (PublishingEvent) -> Void) -> any PublishingStream
+
+    /// Gives committed offsets to the other system's Kafka gateway, unless a group has committed there later. Call it periodically with all
+    /// commits, because their translation changes as records are published.
+    /// - Parameter done: called on any thread, with the first failure; nil if there was none.
+    func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void)
+}
+
+/// A consumer group's committed offset in a published partition.
+public struct PublishedCommit: Hashable, Sendable {
+    public var group: String
+    /// The name of the target topic.
+    public var topic: String
+    public var partition: Int32
+    public var offset: Int64
+    public var metadata = ""
+    /// Milliseconds since 1970.
+    public var committedAt: Int64 = 0
+
+    /// The namespace of all topics of the gateway.
+    public static let namespace = "kafka"
+
+    public init(group: String, topic: String, partition: Int32, offset: Int64) {
+        (self.group, self.topic, self.partition, self.offset) = (group, topic, partition, offset)
+    }
 }
 
 /// A stream of records to publish. Calls do not block. They may come from any thread, but not concurrently.
@@ -22,13 +46,15 @@ public struct PublishedPartition: Hashable, Sendable {
     public var partition: Int32
     /// The topic's number of partitions.
     public var partitionCount: Int32
-    /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 replaces this
-    /// generation, and no other, if it has too few partitions.
+    /// The generation of the target topic that the partition was last published to; nil if that is unknown. Partition 0 extends or
+    /// replaces this generation, and no other, if it has too few partitions.
     public var generation: Int64?
     /// The columns of the target topic; nil if it gets raw values.
     public var columns: [PublishedColumn]?
     /// Whether ``generation`` may have other columns. Partition 0 then replaces them.
     public var hasNewColumns = false
+    /// Whether committed offsets are copied to the target. The stream then records where its records are stored.
+    public var mapsOffsets = false
 
     /// `NAMESPACE/NAME`
     public var destination: String { "\(namespace)/\(topic)" }
@@ -89,7 +115,7 @@ public struct PublishedField: Hashable, Sendable {
 
 /// Reports the progress of a stream.
 public enum PublishingEvent: Hashable, Sendable {
-    /// The first event, unless the stream breaks. A target topic gets a new generation when it is recreated or its partition count changes.
+    /// The first event, unless the stream breaks. A target topic gets a new generation when it is recreated or its partitions are replaced.
     /// `isEmpty` says that the target partition has no records on disk.
     case opened(generation: Int64, isEmpty: Bool)
     /// All records before this offset have arrived, and may still be lost.

@@ -18,6 +18,7 @@ from unittest import mock
 
 from harness.node import ROOT, binary
 from harness.roots import copy_base_system, run
+from harness.store import weed
 from harness.waiting import DEADLINE, until
 
 PROGRAMS = ROOT / ".build/docker/usr"
@@ -117,3 +118,16 @@ def import_debian(scratch: Path) -> None:
     run("ln", "-sfn", "/etc/ssl/openssl.cnf", scratch / "debian/usr/lib/ssl/openssl.cnf")
     run("sh", "-c", 'tar -C "$0" -c . | docker import - debian:bookworm-slim', scratch / "debian")
     shutil.rmtree(scratch / "debian")
+
+
+def import_seaweedfs(scratch: Path, version: str) -> None:
+    """Stands in for SeaweedFS's image, which has the same program and BusyBox."""
+    root = scratch / "seaweedfs"
+    (root / "tmp").mkdir(parents=True)
+    files = {"bin/weed": Path(weed())} | {f"bin/{name}": Path("/bin/busybox") for name in ("sh", "cat", "sleep", "wget")}
+    # This build of the program needs no library, but the system's loader.
+    files |= {str(loader.relative_to("/")): loader for loader in Path("/").glob("lib*/ld-linux*")}
+    for name, source in files.items():
+        (root / name).parent.mkdir(exist_ok=True)
+        (root / name).symlink_to(source)
+    run("sh", "-c", 'tar -C "$0" --dereference -c . | docker import - "$1"', root, f"chrislusf/seaweedfs:{version}")

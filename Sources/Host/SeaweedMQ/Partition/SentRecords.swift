@@ -15,11 +15,15 @@ struct SentRecords {
     private var taken = CircularBuffer<Run>()
     /// The times of the first records that are not stored yet, as far as they are before ``RecordTimes/fresh``.
     private var earlyTimes = CircularBuffer<Int64>()
-    private var lastNumber: Int64 = -1
+    /// The number of the last acknowledged record.
+    private(set) var lastNumber: Int64 = -1
 
     /// All records before this offset are acknowledged. `storedBefore` is the same for stored records.
     private(set) var takenBefore: Int64?
     private(set) var storedBefore: Int64?
+
+    /// Gets the stored records; nil unless committed offsets are copied.
+    var map: MQOffsetMap?
 
     var isAllTaken: Bool { sent.isEmpty }
     var isAllStored: Bool { sent.isEmpty && taken.isEmpty }
@@ -62,6 +66,7 @@ struct SentRecords {
             left -= count
             earlyTimes.removeFirst(min(Int(count), earlyTimes.count))
             storedBefore = first.offset + count
+            map?.add(offset: first.offset, number: first.number, count: count)
             if count == first.count {
                 taken.removeFirst()
             } else {
